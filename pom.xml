@@ -12,12 +12,8 @@
   <modules>
     <module>raft</module>
     <module>storage/api</module>
+    <module>storage/files</module>
     <module>storage</module>
-    <module>registry/common</module>
-    <module>registry/client</module>
-    <module>registry/resolver</module>
-    <module>registry/model</module>
-    <module>registry/endpoints</module>
     <module>registry</module>
     <module>agent</module>
     <module>sidecar-examples</module>
@@ -30,7 +26,6 @@
 
     <!-- A program that depends on our jars gets Netty and Jackson through Vert.x: .ci/suites/checks/consumer-check. -->
     <vertx.version>5.2.3</vertx.version>
-    <vertx.netty.version>4.2.20.Final</vertx.netty.version>
     <jackson.version>2.21.8</jackson.version>
     <!-- The version in our own installation. No module may pass it on to the programs that depend on it. -->
     <netty.version>4.2.21.Final</netty.version>
@@ -117,24 +112,24 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-storage</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-storage</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
         <artifactId>rollcall-storage-api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-net</artifactId>
+        <artifactId>rollcall-storage-files</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-storage</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
@@ -143,18 +138,9 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-registry</artifactId>
+        <artifactId>rollcall-client</artifactId>
         <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-grpc</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-client</artifactId>
-        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
@@ -163,40 +149,55 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-net</artifactId>
+        <artifactId>rollcall-registry-platform</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-registry-model</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-registry-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-registry-core</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-base</artifactId>
+        <artifactId>rollcall-agent-transport</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-base</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-member</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-member</artifactId>
+        <artifactId>rollcall-agent-transport</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-api</artifactId>
+        <artifactId>rollcall-agent-store-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-api</artifactId>
+        <artifactId>rollcall-agent-store-client</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-store</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
@@ -213,13 +214,33 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-client</artifactId>
+        <artifactId>rollcall-agent-adapters-http</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-adapters-consul</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-adapters-consul</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-fleet</artifactId>
+        <artifactId>rollcall-agent-adapters-eureka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-adapters-dns</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rollcall</groupId>
+        <artifactId>rollcall-agent-adapters-xds</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -229,7 +250,7 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-kubernetes</artifactId>
+        <artifactId>rollcall-agent-adapters-kubernetes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -239,54 +260,7 @@
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-model</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-registry-core</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-registry-core</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-http</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-consul</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-consul</artifactId>
-        <version>${project.version}</version>
-        <type>test-jar</type>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-dns</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-eureka</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-xds</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.rollcall</groupId>
-        <artifactId>rollcall-agent-it</artifactId>
+        <artifactId>rollcall-agent-testing-it</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
@@ -663,6 +637,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
+                  <searchTransitive>false</searchTransitive>
                   <excludes>
                     <exclude>dev.rollcall:*:*:jar:compile</exclude>
                     <exclude>dev.rollcall:*:*:jar:runtime</exclude>
@@ -739,9 +714,9 @@
         </property>
       </activation>
       <modules>
-        <module>agent/it</module>
+        <module>agent/testing/it</module>
         <module>sidecar-examples/grpc</module>
-        <module>agent/releases</module>
+        <module>agent/testing/releases</module>
       </modules>
     </profile>
     <profile>

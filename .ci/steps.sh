@@ -14,7 +14,7 @@ verify() {
     local output status=0
     output=$(mktemp)
     # Failsafe would report the failures of an earlier step again.
-    rm -f ./*/{,*/}target/failsafe-reports/failsafe-summary.xml
+    rm -f ./*/{,*/,*/*/}target/failsafe-reports/failsafe-summary.xml
     mvn -B verify -Dmaven.test.failure.ignore "$@" 2>&1 | tee "$output" || status=$?
     ! grep -aq '^\[ERROR]' "$output" || status=1
     rm "$output"
@@ -23,7 +23,7 @@ verify() {
 
 # compile NAME COMMAND...: a step that builds all modules. Later steps use its classes and jars, by the profile "prebuilt".
 compile() {
-    local last_module=agent/releases/target/skipped-tests.txt
+    local last_module=agent/testing/releases/target/skipped-tests.txt
     rm -f "$last_module"
     step "$@"
     [ -f "$last_module" ] || stop "the build has failed"
@@ -31,7 +31,7 @@ compile() {
 }
 
 # Error Prone sees only what is compiled, so no class of an earlier build may remain for it.
-delete_classes() { find . -maxdepth 4 \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -exec rm -r {} +; }
+delete_classes() { find . -maxdepth 5 \( -path '*/target/classes' -o -path '*/target/test-classes' \) -prune -exec rm -r {} +; }
 
 # Builds without the checks and the tests that the gate has.
 build() {

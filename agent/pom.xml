@@ -9,24 +9,21 @@
   <artifactId>rollcall-agent-parent</artifactId>
   <packaging>pom</packaging>
   <name>Rollcall :: agent</name>
-  <description>The agent process, its gRPC server, etcd client, commands and benchmarks.</description>
+  <description>The agent process: transport, store, discovery, adapters and commands.</description>
 
   <modules>
-    <module>base</module>
-    <module>etcd-client</module>
-    <module>grpc</module>
-    <module>member</module>
-    <module>api</module>
+    <module>transport</module>
+    <module>store-client</module>
+    <module>store</module>
     <module>discovery</module>
-    <module>http</module>
-    <module>consul</module>
-    <module>dns</module>
-    <module>xds</module>
-    <module>eureka</module>
+    <module>adapters/http</module>
+    <module>adapters/consul</module>
+    <module>adapters/eureka</module>
+    <module>adapters/dns</module>
+    <module>adapters/xds</module>
     <module>cli</module>
-    <module>kubernetes</module>
+    <module>adapters/kubernetes</module>
     <module>server</module>
-    <module>fleet</module>
-    <module>bench</module>
+    <module>testing/bench</module>
   </modules>
 </project>

@@ -6,7 +6,7 @@
     <artifactId>rollcall</artifactId>
     <version>0.6.0</version>
   </parent>
-  <artifactId>rollcall-dist</artifactId>
+  <artifactId>rollcall-deploy</artifactId>
   <name>Rollcall :: deploy</name>
   <description>The release archive, the Debian package and the container image. Built with -Pdist.</description>
 
@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-kubernetes</artifactId>
+      <artifactId>rollcall-agent-adapters-kubernetes</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -264,7 +264,7 @@
       <dependencies>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-native</artifactId>
+          <artifactId>rollcall-deploy-native</artifactId>
           <version>${project.version}</version>
           <scope>provided</scope>
         </dependency>

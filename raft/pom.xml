@@ -28,6 +28,7 @@
               <rules>
                 <bannedDependencies>
                   <message>raft may depend on the JDK and jspecify only</message>
+                  <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>

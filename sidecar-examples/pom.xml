@@ -48,10 +48,8 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>sidecar-examples may use registry/resolver and registry/common only</message>
+                  <message>sidecar-examples may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
                     <include>dev.rollcall:rollcall-resolver</include>
                   </includes>
                 </bannedDependencies>

@@ -17,11 +17,11 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
+      <artifactId>rollcall-storage-api</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
+      <artifactId>rollcall-storage-files</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -51,15 +51,16 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>storage may use raft, storage/api, registry/common, protobuf-java, sqlite-jdbc and slf4j-api</message>
+                  <message>storage may use raft, storage/api, storage/files, protobuf-java, sqlite-jdbc and slf4j-api</message>
+                  <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
                     <include>dev.rollcall:rollcall-raft</include>
-                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-storage-files</include>
                     <include>com.google.protobuf:protobuf-java</include>
                     <include>org.xerial:sqlite-jdbc</include>
                     <include>org.slf4j:slf4j-api</include>

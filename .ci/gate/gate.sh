@@ -30,10 +30,10 @@ step releases .ci/build-releases
 compile verify verify_with_changed_tests
 # These two depend on no timing, and the demo mostly waits.
 step lint .ci/gate/lint &
-step simulators unit_tests simulators -pl raft,registry -am &
+step simulators unit_tests simulators -pl raft,registry/core -am &
 step readme .ci/suites/checks/tutorial-check --readme
 step demo demo
-step members unit_tests members -pl agent/member -am
+step members unit_tests members -pl agent/store -am
 wait_for_steps
 step promises process_tests promises "-Dtest.ci=${CI:-false}"
 step safety process_tests safety "-Dtest.ci=${CI:-false}"

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 conformance() {
     .ci/install etcd-3.7
-    ! command -v etcd-3.7 || verify -Pprebuilt,conformance-etcd -pl agent/it -am -Dtest=EtcdConformanceTest -Detcd.binary=etcd-3.7
+    ! command -v etcd-3.7 || verify -Pprebuilt,conformance-etcd -pl agent/testing/it -am -Dtest=EtcdConformanceTest -Detcd.binary=etcd-3.7
 }
 
 build

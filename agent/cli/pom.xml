@@ -13,27 +13,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
+      <artifactId>rollcall-agent-store-client</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-model</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
+      <artifactId>rollcall-registry-model</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -67,14 +51,10 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/cli may use agent/etcd-client, storage/api, registry/model and registry/common only</message>
+                  <message>agent/cli may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
+                    <include>dev.rollcall:rollcall-agent-store-client</include>
+                    <include>dev.rollcall:rollcall-registry-model</include>
                   </includes>
                 </bannedDependencies>
               </rules>

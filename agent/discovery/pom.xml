@@ -13,31 +13,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-api</artifactId>
+      <artifactId>rollcall-registry-core</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-registry</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-grpc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
+      <artifactId>rollcall-agent-store-client</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -83,19 +63,10 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/discovery may use agent/api and registry, but no member</message>
+                  <message>agent/discovery may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-agent-api</include>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-registry</include>
                     <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-agent-store-client</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -126,43 +97,36 @@
       </activation>
       <dependencies>
         <dependency>
-          <!-- Only tests run the APIs on the services of a member. -->
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-agent-store</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-registry-core</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-client</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-api</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

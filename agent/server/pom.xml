@@ -20,67 +20,27 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-member</artifactId>
+      <artifactId>rollcall-agent-adapters-http</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-http</artifactId>
+      <artifactId>rollcall-agent-adapters-consul</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-consul</artifactId>
+      <artifactId>rollcall-agent-adapters-eureka</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-dns</artifactId>
+      <artifactId>rollcall-agent-adapters-dns</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-eureka</artifactId>
+      <artifactId>rollcall-agent-adapters-xds</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-xds</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-discovery</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-raft</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-registry</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-grpc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
+      <artifactId>rollcall-agent-store</artifactId>
     </dependency>
     <dependency>
       <!-- Found by ServiceLoader: an agent loads no class of it. -->
@@ -89,7 +49,7 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- In lib, but not on the class path of the jar: see IndexLoader. Maven projects get it through agent/discovery. -->
+      <!-- In lib, but not on the class path of the jar: see IndexLoader. -->
       <groupId>com.hazelcast</groupId>
       <artifactId>hazelcast</artifactId>
       <scope>provided</scope>
@@ -101,13 +61,6 @@
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-x86_64</classifier>
-      <!-- Programs that depend on this jar get it from agent/grpc, in the version of Vert.x. -->
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
@@ -177,29 +130,15 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/server may use agent/member, the adapters and what they use, and agent/cli in runtime scope only</message>
+                  <message>agent/server may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-raft</include>
-                    <include>dev.rollcall:rollcall-storage</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
-                    <include>dev.rollcall:rollcall-registry</include>
-                    <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
+                    <include>dev.rollcall:rollcall-agent-adapters-http</include>
+                    <include>dev.rollcall:rollcall-agent-adapters-consul</include>
+                    <include>dev.rollcall:rollcall-agent-adapters-eureka</include>
+                    <include>dev.rollcall:rollcall-agent-adapters-dns</include>
+                    <include>dev.rollcall:rollcall-agent-adapters-xds</include>
+                    <include>dev.rollcall:rollcall-agent-store</include>
                     <include>dev.rollcall:rollcall-agent-cli:*:jar:runtime</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-agent-member</include>
-                    <include>dev.rollcall:rollcall-agent-http</include>
-                    <include>dev.rollcall:rollcall-agent-consul</include>
-                    <include>dev.rollcall:rollcall-agent-dns</include>
-                    <include>dev.rollcall:rollcall-agent-eureka</include>
-                    <include>dev.rollcall:rollcall-agent-xds</include>
-                    <include>dev.rollcall:rollcall-agent-discovery</include>
-                    <include>dev.rollcall:rollcall-agent-api</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -213,7 +152,7 @@
           <outputDirectory>${distribution.directory}</outputDirectory>
           <archive>
             <manifest>
-              <mainClass>dev.rollcall.agent.Main</mainClass>
+              <mainClass>dev.rollcall.agent.server.Main</mainClass>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
             </manifest>
@@ -379,43 +318,25 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-registry-core</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-base</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-client</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-api</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-discovery</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -6,22 +6,14 @@
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
   </parent>
-  <artifactId>rollcall-agent-client</artifactId>
-  <name>Rollcall :: agent :: etcd-client</name>
-  <description>An etcd v3 client on Vert.x: endpoints, retries, lease renewal, watches.</description>
+  <artifactId>rollcall-agent-store-client</artifactId>
+  <name>Rollcall :: agent :: store-client</name>
+  <description>The client of etcd's API: endpoints, retries, watches, locks and elections.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
+      <artifactId>rollcall-agent-transport</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -66,11 +58,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/etcd-client may use agent/base, storage/api and registry/common only</message>
+                  <message>agent/store-client may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
+                    <include>dev.rollcall:rollcall-agent-transport</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -101,11 +91,6 @@
       </activation>
       <dependencies>
         <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-grpc</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>
@@ -117,7 +102,7 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

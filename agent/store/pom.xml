@@ -6,30 +6,18 @@
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
   </parent>
-  <artifactId>rollcall-agent-member</artifactId>
-  <name>Rollcall :: agent :: member</name>
-  <description>A Raft member and the etcd services on it.</description>
+  <artifactId>rollcall-agent-store</artifactId>
+  <name>Rollcall :: agent :: store</name>
+  <description>A Raft member, and etcd's API over gRPC and JSON.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-storage</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-raft</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -58,7 +46,7 @@
       <scope>runtime</scope>
       <exclusions>
         <exclusion>
-          <!-- An old version, which a program that depends on this jar would get. jackson-dataformat-yaml brings ours to the agent. -->
+          <!-- An old version. jackson-dataformat-yaml brings ours to the agent. -->
           <groupId>com.fasterxml.jackson.core</groupId>
           <artifactId>jackson-databind</artifactId>
         </exclusion>
@@ -72,6 +60,10 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-web</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -84,13 +76,10 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/member may use storage, raft and agent/base, but nothing of discovery or the client port</message>
+                  <message>agent/store may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-raft</include>
+                    <include>dev.rollcall:rollcall-agent-transport</include>
                     <include>dev.rollcall:rollcall-storage</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -132,7 +121,18 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-agent-store-client</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-transport</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
@@ -144,8 +144,19 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-storage</artifactId>
           <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.etcd</groupId>
+          <artifactId>jetcd-core</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

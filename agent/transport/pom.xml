@@ -6,26 +6,14 @@
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
   </parent>
-  <artifactId>rollcall-agent-api</artifactId>
-  <name>Rollcall :: agent :: api</name>
-  <description>The client port: HTTP core, table of gRPC services, JSON gateway, locks and elections.</description>
+  <artifactId>rollcall-agent-transport</artifactId>
+  <name>Rollcall :: agent :: transport</name>
+  <description>Calls, TLS, and the gRPC and HTTP servers of the client port.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-grpc</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
+      <artifactId>rollcall-registry-platform</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
@@ -57,6 +45,15 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <classifier>linux-x86_64</classifier>
+    </dependency>
   </dependencies>
 
   <build>
@@ -69,12 +66,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/api may use agent/grpc, agent/etcd-client and agent/base, but no member</message>
+                  <message>agent/transport may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-registry-platform</include>
                     <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
@@ -106,37 +100,24 @@
       </activation>
       <dependencies>
         <dependency>
-          <!-- Only tests run the APIs on the services of a member. -->
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.etcd</groupId>
-          <artifactId>jetcd-core</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-client</artifactId>
-          <type>test-jar</type>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-netty-shaded</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
-          <type>test-jar</type>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-stub</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

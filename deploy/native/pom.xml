@@ -7,7 +7,7 @@
     <version>0.6.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rollcall-native</artifactId>
+  <artifactId>rollcall-deploy-native</artifactId>
   <name>Rollcall :: deploy :: native</name>
   <description>The native executable, deploy/target/native/rollcall. Built with -Pnative.</description>
 

@@ -3,19 +3,14 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall</artifactId>
+    <artifactId>rollcall-registry-parent</artifactId>
     <version>0.6.0</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>rollcall-client</artifactId>
   <name>Rollcall :: registry :: client</name>
   <description>Registers services with an agent, and follows their endpoints, with the JDK alone.</description>
 
   <dependencies>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
@@ -33,17 +28,27 @@
               <rules>
                 <bannedDependencies>
                   <message>registry/client may use registry/common only, so that it fits into any application</message>
+                  <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
                     <include>org.jspecify:jspecify</include>
                   </includes>
                 </bannedDependencies>
               </rules>
             </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
           </execution>
         </executions>
       </plugin>
@@ -62,12 +67,6 @@
         <dependency>
           <groupId>io.vertx</groupId>
           <artifactId>vertx-core</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
-          <type>test-jar</type>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -3,40 +3,25 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall</artifactId>
+    <artifactId>rollcall-registry-parent</artifactId>
     <version>0.6.0</version>
   </parent>
-  <artifactId>rollcall-registry</artifactId>
-  <name>Rollcall :: registry</name>
-  <description>Service discovery: registration, external services, history and DNS.</description>
+  <artifactId>rollcall-registry-core</artifactId>
+  <name>Rollcall :: registry :: core</name>
+  <description>Registration, health checks, the endpoint table, liveness, history and imports.</description>
 
   <dependencies>
     <dependency>
-      <!-- DNS uses its rules for zones and weights. Programs that were written against a release get the resolver from this artifact. -->
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-resolver</artifactId>
+      <artifactId>rollcall-registry-model</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-registry-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-model</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
+      <artifactId>rollcall-storage-api</artifactId>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-codec-dns</artifactId>
-      <!-- Programs that depend on this jar get it from Vert.x, in the version of their other Netty jars. -->
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -62,28 +47,24 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry may only depend on the modules below it, vertx-core, its dependencies, slf4j-api and pcollections, because applications embed this jar</message>
-                  <excludes>
-                    <exclude>*:*:*:jar:compile</exclude>
-                    <exclude>*:*:*:jar:runtime</exclude>
-                  </excludes>
+                  <message>registry/core may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>io.vertx:vertx-core</include>
-                    <include>io.vertx:vertx-core-logging</include>
-                    <include>io.netty:*</include>
-                    <include>com.fasterxml.jackson.core:jackson-core</include>
-                    <include>org.slf4j:slf4j-api</include>
-                    <include>org.jspecify:jspecify</include>
-                    <include>org.pcollections:pcollections</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
+                    <include>dev.rollcall:rollcall-registry-model</include>
+                    <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>
             </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
           </execution>
         </executions>
       </plugin>
@@ -105,27 +86,14 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <!-- Applies and compiles the mutants of the simulator. -->
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-raft</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry-core</artifactId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

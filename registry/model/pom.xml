@@ -3,19 +3,18 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall</artifactId>
+    <artifactId>rollcall-registry-parent</artifactId>
     <version>0.6.0</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rollcall-model</artifactId>
+  <artifactId>rollcall-registry-model</artifactId>
   <name>Rollcall :: registry :: model</name>
   <description>Instances, definitions and names, with their keys and their JSON.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
+      <artifactId>rollcall-registry-platform</artifactId>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
@@ -37,9 +36,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/model may use registry/common only</message>
+                  <message>registry/model may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
+                    <include>dev.rollcall:rollcall-registry-platform</include>
                   </includes>
                 </bannedDependencies>
               </rules>

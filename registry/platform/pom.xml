@@ -3,33 +3,25 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall-agent-parent</artifactId>
+    <artifactId>rollcall-registry-parent</artifactId>
     <version>0.6.0</version>
   </parent>
-  <artifactId>rollcall-agent-base</artifactId>
-  <name>Rollcall :: agent :: base</name>
-  <description>What all parts of the agent and its client share: calls, callers, status codes, TLS, host names, metrics.</description>
+  <artifactId>rollcall-registry-platform</artifactId>
+  <name>Rollcall :: registry :: platform</name>
+  <description>What every layer needs of its process: the event loop, heap shares, metrics, signals and the syntax of settings.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
+      <artifactId>rollcall-client</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
+      <artifactId>rollcall-storage-files</artifactId>
     </dependency>
     <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
       <!-- Only an agent serves metrics. -->
@@ -95,24 +87,14 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/base may use storage/api and registry/common only</message>
+                  <message>registry/platform may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
+                    <include>dev.rollcall:rollcall-client</include>
+                    <include>dev.rollcall:rollcall-storage-files</include>
                   </includes>
                 </bannedDependencies>
               </rules>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>
@@ -128,12 +110,6 @@
         </property>
       </activation>
       <dependencies>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
       </dependencies>
     </profile>
   </profiles>

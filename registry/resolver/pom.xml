@@ -3,19 +3,14 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.rollcall</groupId>
-    <artifactId>rollcall</artifactId>
+    <artifactId>rollcall-registry-parent</artifactId>
     <version>0.6.0</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>rollcall-resolver</artifactId>
   <name>Rollcall :: registry :: resolver</name>
   <description>Sends the requests of a Vert.x HTTP client to services by name.</description>
 
   <dependencies>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-    </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-client</artifactId>
@@ -51,12 +46,12 @@
               <rules>
                 <bannedDependencies>
                   <message>registry/resolver may use registry/client, registry/common, vertx-core and slf4j-api only, because gateways embed this jar</message>
+                  <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
                   </excludes>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
                     <include>dev.rollcall:rollcall-client</include>
                     <include>io.vertx:vertx-core</include>
                     <include>io.vertx:vertx-core-logging</include>
@@ -90,7 +85,7 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -8,7 +8,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>rollcall-grpc-example</artifactId>
-  <name>Rollcall :: sidecar-examples :: gRPC</name>
+  <name>Rollcall :: sidecar-examples :: grpc</name>
   <description>A gRPC-Java client that finds services with xDS, and the tests with real xDS clients.</description>
 
   <properties>
@@ -24,6 +24,12 @@
         <version>${grpc.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <!-- Two dependencies of grpc-xds disagree. -->
+      <dependency>
+        <groupId>com.google.j2objc</groupId>
+        <artifactId>j2objc-annotations</artifactId>
+        <version>3.0.0</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -60,26 +66,26 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-it</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-store-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-testing-it</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-client</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
   </dependencies>

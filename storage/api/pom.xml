@@ -33,6 +33,7 @@
               <rules>
                 <bannedDependencies>
                   <message>storage/api may use protobuf-java</message>
+                  <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>

@@ -7,20 +7,14 @@
     <version>0.6.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rollcall-net</artifactId>
-  <name>Rollcall :: registry :: common</name>
-  <description>What the libraries and the agent share: addresses, backoff, leases, key mirrors, files, text and heap limits.</description>
+  <artifactId>rollcall-storage-files</artifactId>
+  <name>Rollcall :: storage :: files</name>
+  <description>Files that are private to their owner, and replaced atomically.</description>
 
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <!-- For common.store alone. Its users have Vert.x; the client library must not get it. -->
-    <dependency>
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-core</artifactId>
-      <scope>provided</scope>
     </dependency>
   </dependencies>
 
@@ -34,7 +28,8 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/common may use the JDK only</message>
+                  <message>storage/files may use the JDK only</message>
+                  <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>
                     <exclude>*:*:*:jar:runtime</exclude>
@@ -45,16 +40,6 @@
                 </bannedDependencies>
               </rules>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>

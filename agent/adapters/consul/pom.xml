@@ -5,20 +5,17 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rollcall-agent-consul</artifactId>
-  <name>Rollcall :: agent :: consul</name>
+  <artifactId>rollcall-agent-adapters-consul</artifactId>
+  <name>Rollcall :: agent :: adapters :: consul</name>
   <description>The adapter for Consul's API, its keys and sessions, and its definition files.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-discovery</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-api</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -44,20 +41,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/consul may use agent/discovery and agent/api, but no other adapter and no member</message>
+                  <message>agent/adapters/consul may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
-                    <include>dev.rollcall:rollcall-agent-api</include>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-registry</include>
-                    <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -88,12 +74,6 @@
       </activation>
       <dependencies>
         <dependency>
-          <!-- Only tests run the APIs on the services of a member. -->
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <groupId>com.ecwid.consul</groupId>
           <artifactId>consul-api</artifactId>
           <scope>test</scope>
@@ -110,26 +90,7 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry-core</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-client</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-api</artifactId>
-          <type>test-jar</type>
+          <artifactId>rollcall-agent-store</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>
@@ -140,7 +101,31 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-member</artifactId>
+          <artifactId>rollcall-agent-store</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-transport</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-registry-core</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -5,20 +5,17 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rollcall-agent-eureka</artifactId>
-  <name>Rollcall :: agent :: eureka</name>
+  <artifactId>rollcall-agent-adapters-eureka</artifactId>
+  <name>Rollcall :: agent :: adapters :: eureka</name>
   <description>The adapter for Eureka's API.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-discovery</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-api</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -44,20 +41,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/eureka may use agent/discovery and agent/api, but no other adapter and no member</message>
+                  <message>agent/adapters/eureka may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
-                    <include>dev.rollcall:rollcall-agent-api</include>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-registry</include>
-                    <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -5,14 +5,15 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rollcall-agent-kubernetes</artifactId>
-  <name>Rollcall :: agent :: kubernetes</name>
+  <artifactId>rollcall-agent-adapters-kubernetes</artifactId>
+  <name>Rollcall :: agent :: adapters :: kubernetes</name>
   <description>The sync between the registry and the Services of Kubernetes. Agents do not load it.</description>
 
   <properties>
     <!-- In the installation, but not on its class path. -->
-    <distribution.directory>${project.basedir}/../target/kubernetes</distribution.directory>
+    <distribution.directory>${project.basedir}/../../target/kubernetes</distribution.directory>
     <!-- A sync may be running from the installation, so its files are prepared here. -->
     <staging.directory>${project.build.directory}/staging</staging.directory>
   </properties>
@@ -20,19 +21,11 @@
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-cli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-discovery</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-registry</artifactId>
+      <artifactId>rollcall-agent-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>
@@ -105,19 +98,8 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/kubernetes may use agent/cli, agent/discovery and what they use only</message>
+                  <message>agent/adapters/kubernetes may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>dev.rollcall:rollcall-registry</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-api</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
                     <include>dev.rollcall:rollcall-agent-cli</include>
                   </includes>
@@ -192,13 +174,7 @@
       <dependencies>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-registry-core</artifactId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -5,20 +5,17 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rollcall-agent-xds</artifactId>
-  <name>Rollcall :: agent :: xds</name>
+  <artifactId>rollcall-agent-adapters-xds</artifactId>
+  <name>Rollcall :: agent :: adapters :: xds</name>
   <description>The adapter for the xDS of Envoy and gRPC.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-discovery</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-api</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -55,20 +52,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/xds may use agent/discovery and agent/api, but no other adapter and no member</message>
+                  <message>agent/adapters/xds may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
                     <include>dev.rollcall:rollcall-agent-discovery</include>
-                    <include>dev.rollcall:rollcall-agent-api</include>
-                    <include>dev.rollcall:rollcall-agent-grpc</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
-                    <include>dev.rollcall:rollcall-registry</include>
-                    <include>dev.rollcall:rollcall-registry-core</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-resolver</include>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -95,31 +81,25 @@
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-agent-discovery</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-agent-store-client</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.rollcall</groupId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
           <artifactId>rollcall-registry-core</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-client</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-api</artifactId>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-discovery</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

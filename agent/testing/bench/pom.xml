@@ -5,27 +5,21 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rollcall-agent-bench</artifactId>
-  <name>Rollcall :: agent :: bench</name>
+  <artifactId>rollcall-agent-testing-bench</artifactId>
+  <name>Rollcall :: agent :: testing :: bench</name>
   <description>Load generator and comparison with etcd. Not part of the production jars.</description>
 
   <dependencies>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-    </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-agent-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-storage-api</artifactId>
+      <artifactId>rollcall-agent-server</artifactId>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -40,12 +34,6 @@
       <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <version>${vertx.netty.version}</version>
-      <classifier>linux-x86_64</classifier>
-    </dependency>
-    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
@@ -56,17 +44,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-server</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Only so that its jar is built before the tests. -->
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-fleet</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>
@@ -86,15 +63,9 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>agent/bench may use agent/etcd-client, agent/cli, storage/api, registry/model and registry/common only</message>
+                  <message>agent/testing/bench may depend only on the modules that docs/internals/architecture.md shows</message>
                   <includes>
-                    <include>dev.rollcall:rollcall-net</include>
-                    <include>dev.rollcall:rollcall-client</include>
-                    <include>dev.rollcall:rollcall-model</include>
-                    <include>dev.rollcall:rollcall-agent-client</include>
                     <include>dev.rollcall:rollcall-agent-cli</include>
-                    <include>dev.rollcall:rollcall-storage-api</include>
-                    <include>dev.rollcall:rollcall-agent-base</include>
                   </includes>
                 </bannedDependencies>
               </rules>
@@ -106,14 +77,14 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <!-- Next to the distribution, which finds it there, but not in its lib directory, which production copies. -->
-          <outputDirectory>${project.basedir}/../target/bench</outputDirectory>
+          <outputDirectory>${project.basedir}/../../target/bench</outputDirectory>
         </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <rollcall.jar>${project.basedir}/../target/rollcall.jar</rollcall.jar>
+            <rollcall.jar>${project.basedir}/../../target/rollcall.jar</rollcall.jar>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -129,7 +100,7 @@
             <configuration>
               <target>
                 <!-- The script "rollcall" builds if a source is newer than this file. -->
-                <touch file="${project.basedir}/../target/bench/.built" verbose="false" />
+                <touch file="${project.basedir}/../../target/bench/.built" verbose="false" />
               </target>
             </configuration>
           </execution>
@@ -150,25 +121,25 @@
       <dependencies>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-it</artifactId>
+          <artifactId>rollcall-agent-store</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-net</artifactId>
+          <artifactId>rollcall-agent-store-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-client</artifactId>
+          <artifactId>rollcall-agent-testing-it</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
           <groupId>dev.rollcall</groupId>
-          <artifactId>rollcall-agent-api</artifactId>
+          <artifactId>rollcall-client</artifactId>
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>

@@ -5,10 +5,11 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rollcall-agent-it</artifactId>
-  <name>Rollcall :: agent :: it</name>
+  <artifactId>rollcall-agent-testing-it</artifactId>
+  <name>Rollcall :: agent :: testing :: it</name>
   <description>Tests of whole agent processes, by topic.</description>
 
   <properties>
@@ -24,55 +25,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-kubernetes</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-registry-core</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-api</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-discovery</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-base</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-member</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-consul</artifactId>
-      <type>test-jar</type>
+      <artifactId>rollcall-agent-adapters-kubernetes</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -97,6 +50,53 @@
       <version>2.0.8</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-resolver</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-adapters-consul</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-discovery</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-store</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-store-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-transport</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-registry-core</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -106,7 +106,7 @@
         <configuration>
           <!-- Real processes run the jar as it is shipped. -->
           <systemPropertyVariables>
-            <rollcall.jar>${project.basedir}/../target/rollcall.jar</rollcall.jar>
+            <rollcall.jar>${project.basedir}/../../target/rollcall.jar</rollcall.jar>
           </systemPropertyVariables>
         </configuration>
       </plugin>

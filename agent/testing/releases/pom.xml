@@ -5,9 +5,10 @@
     <groupId>dev.rollcall</groupId>
     <artifactId>rollcall-agent-parent</artifactId>
     <version>0.6.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>rollcall-release-tests</artifactId>
-  <name>Rollcall :: agent :: releases</name>
+  <artifactId>rollcall-agent-testing-releases</artifactId>
+  <name>Rollcall :: agent :: testing :: releases</name>
   <description>Tests of this build against the last release and the stored data of all. The last module of a build: it also lists the skipped tests.</description>
 
   <properties>
@@ -28,37 +29,19 @@
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-bench</artifactId>
+      <artifactId>rollcall-agent-testing-bench</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-kubernetes</artifactId>
+      <artifactId>rollcall-agent-adapters-kubernetes</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.rollcall</groupId>
       <artifactId>rollcall-sidecar-examples</artifactId>
       <version>${project.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-it</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-agent-client</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.rollcall</groupId>
-      <artifactId>rollcall-net</artifactId>
-      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -105,6 +88,24 @@
       <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-store-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-agent-testing-it</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rollcall</groupId>
+      <artifactId>rollcall-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -119,7 +120,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <rollcall.jar>${project.basedir}/../target/rollcall.jar</rollcall.jar>
+            <rollcall.jar>${project.basedir}/../../target/rollcall.jar</rollcall.jar>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -134,10 +135,10 @@
             </goals>
             <phase>verify</phase>
             <configuration>
-              <mainClass>dev.rollcall.build.SkippedTests</mainClass>
+              <mainClass>dev.rollcall.agent.testing.releases.build.SkippedTests</mainClass>
               <classpathScope>test</classpathScope>
               <arguments>
-                <argument>${project.basedir}/../..</argument>
+                <argument>${project.basedir}/../../..</argument>
                 <argument>${maven.build.timestamp}</argument>
                 <argument>${project.build.directory}/skipped-tests.txt</argument>
               </arguments>

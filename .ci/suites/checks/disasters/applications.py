@@ -10,7 +10,7 @@ from spring.harness import VERSIONS, manual_files
 from .layout import CHECKOUT, JAVA
 
 HOME = CHECKOUT / "target/disasters/spring"
-STARTER_MODULES = [CHECKOUT / path for path in (".", "registry/common", "registry/client", "registry/spring")]
+STARTER_MODULES = [CHECKOUT / path for path in (".", "registry", "registry/client", "registry/spring")]
 
 # Gives the service the routes of the instance in programs.py. A gRPC message follows a flag and four bytes of length.
 CONTROLLER = """

@@ -6,7 +6,7 @@ from pathlib import Path
 from .layout import CHECKOUT, HERE
 from .network import Host
 
-DISK = CHECKOUT / "agent/it/src/test/native/disk.c"
+DISK = CHECKOUT / "agent/testing/it/src/test/native/disk.c"
 CLOCK = HERE / "clock.c"
 
 

@@ -96,7 +96,7 @@ create_archive() {
 dump_archive() {
     if [ "$1" = aot ]; then
         run_java -XX:TieredStopAtLevel=4 -XX:AOTMode=record "-XX:AOTConfiguration=$scratch/profiles" \
-            dev.rollcall.agent.AppCdsTraining aot "$scratch/aot" || return
+            dev.rollcall.agent.server.AppCdsTraining aot "$scratch/aot" || return
         run_java -XX:AOTMode=create "-XX:AOTConfiguration=$scratch/profiles" "-XX:AOTCache=$scratch/classes.jsa"
         return
     fi
@@ -108,7 +108,7 @@ dump_archive() {
 }
 
 train() {
-    run_java "-XX:DumpLoadedClassList=$scratch/$1.list" dev.rollcall.agent.AppCdsTraining "$1" "$scratch/$1"
+    run_java "-XX:DumpLoadedClassList=$scratch/$1.list" dev.rollcall.agent.server.AppCdsTraining "$1" "$scratch/$1"
 }
 
 # Runs in the background, because the shell handles no signal during a foreground command.

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import dev.rollcall.registry.resolver.RollcallOptions;
 import io.vertx.core.Future;

@@ -1,6 +1,6 @@
 package dev.rollcall.client;
 
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
 import java.util.List;
 import java.util.Map;
 

@@ -1,9 +1,9 @@
 package dev.rollcall.client;
 
-import dev.rollcall.common.registration.AgentRegistration;
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.HostNames;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.wire.AgentRegistration;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

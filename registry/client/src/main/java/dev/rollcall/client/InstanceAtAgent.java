@@ -1,9 +1,9 @@
 package dev.rollcall.client;
 
+import dev.rollcall.client.wire.AgentRegistration;
 import dev.rollcall.client.wire.HeldConnection;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.JsonMap;
-import dev.rollcall.common.registration.AgentRegistration;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.rollcall.client;
 
+import dev.rollcall.client.wire.AgentRegistration;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.HttpAgent.Response;
-import dev.rollcall.common.registration.AgentRegistration;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Map;

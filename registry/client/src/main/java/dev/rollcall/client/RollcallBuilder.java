@@ -2,9 +2,9 @@ package dev.rollcall.client;
 
 import static dev.rollcall.client.Instance.require;
 
+import dev.rollcall.client.syntax.Authority;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.PemFiles;
-import dev.rollcall.net.Authority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.rollcall.client;
 
+import dev.rollcall.client.syntax.TargetText;
 import dev.rollcall.client.wire.EndpointCache;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.FollowedList;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.ListFeed;
 import dev.rollcall.client.wire.Listing;
-import dev.rollcall.common.text.TargetText;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Comparator;

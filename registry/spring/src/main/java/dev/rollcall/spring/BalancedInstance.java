@@ -48,12 +48,12 @@ final class BalancedInstance extends EndpointInstance {
         }
     }
 
-    void failed(Failure failure) {
-        if (failure == Failure.NO_CONNECTION) {
+    void failed(CallFailure failure) {
+        if (failure == CallFailure.NO_CONNECTION) {
             balancer.health.connectFailed(health, health.generation(), System.nanoTime());
-        } else if (failure == Failure.CONNECT_TIMEOUT) {
+        } else if (failure == CallFailure.CONNECT_TIMEOUT) {
             balancer.health.connectTimedOut(health, health.generation(), System.nanoTime());
-        } else if (failure != Failure.OTHER) {
+        } else if (failure != CallFailure.OTHER) {
             balancer.health.requestFailed(health, health.generation(), System.nanoTime());
         }
     }
@@ -68,7 +68,7 @@ final class BalancedInstance extends EndpointInstance {
      *
      * @param unsent whether it is certain that this attempt has sent nothing
      */
-    boolean mayRetry(Retries retries, Failure failure, boolean unsent) {
+    boolean mayRetry(Retries retries, CallFailure failure, boolean unsent) {
         ServiceHealth service = balancer.health;
         long now = System.nanoTime();
         return switch (failure) {
@@ -89,9 +89,10 @@ final class BalancedInstance extends EndpointInstance {
      */
     @Nullable
     BalancedInstance nextAttempt(Retries retries, Throwable thrown, boolean repeatable) {
-        Failure failure = Failure.of(thrown);
-        boolean safe =
-                failure.isOfConnect() ? repeatable || wasNotReached() : repeatable && Failure.isOfReactorNetty(thrown);
+        CallFailure failure = CallFailure.of(thrown);
+        boolean safe = failure.isOfConnect()
+                ? repeatable || wasNotReached()
+                : repeatable && CallFailure.isOfReactorNetty(thrown);
         if (!safe || !mayRetry(retries, failure, false)) {
             return null;
         }

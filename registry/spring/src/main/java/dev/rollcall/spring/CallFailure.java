@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** What an exception of an HTTP client says about the instance. */
-enum Failure {
+enum CallFailure {
     NO_CONNECTION,
     CONNECT_TIMEOUT,
     CONNECTION_LOST,
@@ -22,12 +22,12 @@ enum Failure {
 
     private static final int MAX_CAUSES = 10;
 
-    static Failure of(Throwable thrown) {
+    static CallFailure of(Throwable thrown) {
         List<Throwable> causes = causes(thrown);
-        if (causes.stream().anyMatch(Failure::isConnectTimeout)) {
+        if (causes.stream().anyMatch(CallFailure::isConnectTimeout)) {
             return CONNECT_TIMEOUT;
         }
-        if (causes.stream().anyMatch(Failure::isOtherConnectFailure)) {
+        if (causes.stream().anyMatch(CallFailure::isOtherConnectFailure)) {
             return NO_CONNECTION;
         }
         // Each HTTP client has classes of its own for timeouts, and the starter depends on none of them.

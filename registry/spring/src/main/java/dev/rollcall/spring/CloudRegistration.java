@@ -1,7 +1,7 @@
 package dev.rollcall.spring;
 
+import dev.rollcall.client.wire.AgentRegistration;
 import dev.rollcall.client.wire.RegistrationInternal;
-import dev.rollcall.common.registration.AgentRegistration;
 import java.net.URI;
 import java.util.Map;
 import java.util.Objects;

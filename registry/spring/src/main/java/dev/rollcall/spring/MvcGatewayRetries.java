@@ -62,7 +62,7 @@ final class MvcGatewayRetries extends ProxyExchangeHandlerFunction
                 instance.responded(response.statusCode().value());
                 return response;
             } catch (RuntimeException thrown) {
-                instance.failed(Failure.of(thrown));
+                instance.failed(CallFailure.of(thrown));
                 // A client with interceptors reads the body before it connects.
                 boolean bodyIsLost = hadBody && !hasBody(request);
                 instance = enabled && !bodyIsLost ? instance.nextAttempt(retries, thrown, repeatable) : null;

@@ -28,7 +28,7 @@ final class OutcomeReporter implements LoadBalancerLifecycle<Object, Object, Ser
             return;
         }
         if (outcome.getThrowable() != null) {
-            instance.failed(Failure.of(outcome.getThrowable()));
+            instance.failed(CallFailure.of(outcome.getThrowable()));
         } else if (outcome.getClientResponse() instanceof ResponseData response && response.getHttpStatus() != null) {
             instance.responded(response.getHttpStatus().value());
         } else {

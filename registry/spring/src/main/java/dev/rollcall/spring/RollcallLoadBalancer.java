@@ -113,7 +113,9 @@ final class RollcallLoadBalancer implements ReactorServiceInstanceLoadBalancer {
         return Mono.fromFuture(picked.probe::connects).flatMap(result -> {
             if (result != ConnectProbe.Result.CONNECTED) {
                 picked.failed(
-                        result == ConnectProbe.Result.TIMED_OUT ? Failure.CONNECT_TIMEOUT : Failure.NO_CONNECTION);
+                        result == ConnectProbe.Result.TIMED_OUT
+                                ? CallFailure.CONNECT_TIMEOUT
+                                : CallFailure.NO_CONNECTION);
                 if (retries.afterConnectFailure(health)) {
                     return firstReachable(others.get(), others, retries, alwaysProbe);
                 }

@@ -1,6 +1,6 @@
 package dev.rollcall.spring;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import java.util.regex.Pattern;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;

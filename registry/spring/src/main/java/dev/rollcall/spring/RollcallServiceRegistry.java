@@ -2,8 +2,8 @@ package dev.rollcall.spring;
 
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Rollcall;
+import dev.rollcall.client.wire.AgentRegistration;
 import dev.rollcall.client.wire.RegistrationInternal;
-import dev.rollcall.common.registration.AgentRegistration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;

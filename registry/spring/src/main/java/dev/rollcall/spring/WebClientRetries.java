@@ -55,7 +55,7 @@ final class WebClientRetries extends ReactorLoadBalancerExchangeFilterFunction {
                 })
                 .build();
         return super.filter(watched, next).onErrorResume(thrown -> {
-            Failure failure = Failure.of(thrown);
+            CallFailure failure = CallFailure.of(thrown);
             // A body may be a stream that can be read only once.
             boolean repeatable = Retries.isIdempotent(request.method().name())
                     && request.body().equals(BodyInserters.empty());

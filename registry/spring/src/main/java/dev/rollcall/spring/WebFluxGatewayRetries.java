@@ -108,7 +108,7 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
         WatchedRequest request = new WatchedRequest(exchange.getRequest());
         ServerWebExchange watched = exchange.mutate().request(request).build();
         return chain.filter(watched).onErrorResume(thrown -> {
-            Failure failure = Failure.of(thrown);
+            CallFailure failure = CallFailure.of(thrown);
             boolean responded = exchange.getAttribute(CLIENT_RESPONSE_ATTR) != null
                     || exchange.getResponse().isCommitted();
             if (responded || !failure.allowsRetry() || !request.isSafeAfter(failure)) {
@@ -180,7 +180,7 @@ final class WebFluxGatewayRetries implements GlobalFilter, Ordered {
             }
         }
 
-        boolean isSafeAfter(Failure failure) {
+        boolean isSafeAfter(CallFailure failure) {
             boolean idempotent = Retries.isIdempotent(getMethod().name());
             return connected ? idempotent && ended && !hasContent : idempotent || failure.isOfConnect();
         }

@@ -2,7 +2,7 @@ package dev.rollcall.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.spring.Fixture.Library;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package dev.rollcall.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.spring.Fixture.Library;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

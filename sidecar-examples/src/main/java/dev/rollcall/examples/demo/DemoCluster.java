@@ -70,7 +70,7 @@ final class DemoCluster {
     }
 
     /** Starts a command of {@code rollcall}. */
-    ChildProcess startCommand(List<String> arguments) {
+    DemoProcess startCommand(List<String> arguments) {
         return children.rollcall(arguments.get(0) + "-" + ++commands, arguments);
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** A process started by the demo, with its output in a log file. */
-final class ChildProcess {
+final class DemoProcess {
 
     final String name;
     final Path log;
@@ -16,7 +16,7 @@ final class ChildProcess {
     private volatile boolean paused;
 
     /** Starts a command in a directory, and appends its output to a log file there. */
-    ChildProcess(String name, List<String> command, Path directory) {
+    DemoProcess(String name, List<String> command, Path directory) {
         this.name = name;
         this.log = directory.resolve(name + ".log");
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());

@@ -27,7 +27,7 @@ final class DemoProcesses {
     final Path directory;
 
     private final Path rollcallJar;
-    private final List<ChildProcess> started = new CopyOnWriteArrayList<>();
+    private final List<DemoProcess> started = new CopyOnWriteArrayList<>();
     private boolean stopped;
 
     /**
@@ -40,17 +40,17 @@ final class DemoProcesses {
     }
 
     /** Starts {@code rollcall} with these arguments. */
-    ChildProcess rollcall(String name, List<String> arguments) {
+    DemoProcess rollcall(String name, List<String> arguments) {
         return start(name, List.of("-jar", rollcallJar.toString()), arguments);
     }
 
     /** Starts a main class of this module as a separate process. */
-    ChildProcess example(String name, Class<?> main, List<String> arguments) {
+    DemoProcess example(String name, Class<?> main, List<String> arguments) {
         return start(name, List.of("-cp", absoluteClassPath(), main.getName()), arguments);
     }
 
     /** Returns the process that was last started with this name. */
-    Optional<ChildProcess> last(String name) {
+    Optional<DemoProcess> last(String name) {
         return started.stream().filter(child -> child.name.equals(name)).reduce((earlier, later) -> later);
     }
 
@@ -58,12 +58,12 @@ final class DemoProcesses {
     void killAll() {
         synchronized (this) {
             stopped = true;
-            started.forEach(ChildProcess::kill);
+            started.forEach(DemoProcess::kill);
         }
         started.forEach(child -> child.awaitExit(KILL_TIMEOUT_MS));
     }
 
-    private synchronized ChildProcess start(String name, List<String> program, List<String> arguments) {
+    private synchronized DemoProcess start(String name, List<String> program, List<String> arguments) {
         if (stopped) {
             throw new StepRunner.DemoFailedException("cannot start " + name + ": the demo is shutting down");
         }
@@ -73,7 +73,7 @@ final class DemoProcesses {
         command.add("-Djava.io.tmpdir=" + directory);
         command.addAll(program);
         command.addAll(arguments);
-        ChildProcess child = new ChildProcess(name, command, directory);
+        DemoProcess child = new DemoProcess(name, command, directory);
         started.add(child);
         return child;
     }

@@ -244,7 +244,7 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     private void run(Sidecar agent, String line) {
         List<String> command = new ArrayList<>(List.of(line.split(" ", -1)));
         command.addAll(List.of("--endpoints", agent.clientAddress()));
-        ChildProcess process = cast.startCommand(command);
+        DemoProcess process = cast.startCommand(command);
         steps.await("./rollcall " + String.join(" ", command), COMMAND_LIMIT, () -> !process.isAlive());
         process.output().forEach(output -> screen.print("    " + output));
         steps.require(process.exitCode() == 0, "the command's exit code is " + process.exitCode());
@@ -312,7 +312,7 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
     }
 
     private void requireAlive(Sidecar sidecar) {
-        for (ChildProcess process : List.of(sidecar.agent(), sidecar.app())) {
+        for (DemoProcess process : List.of(sidecar.agent(), sidecar.app())) {
             steps.require(process.isAlive(), process.name + " has exited; see " + process.log);
         }
     }

@@ -34,22 +34,22 @@ record Sidecar(
     }
 
     /** Returns the agent's process, which must have been started. */
-    ChildProcess agent() {
+    DemoProcess agent() {
         return children.last(agentName).orElseThrow();
     }
 
     /** Returns the service's process, which must have been started. */
-    ChildProcess app() {
+    DemoProcess app() {
         return children.last(instance).orElseThrow();
     }
 
     /** Whether the agent can respond: it was started, and has neither exited nor been paused. */
     boolean isAgentRunning() {
-        return children.last(agentName).filter(ChildProcess::isAlive).isPresent() && !isAgentPaused();
+        return children.last(agentName).filter(DemoProcess::isAlive).isPresent() && !isAgentPaused();
     }
 
     boolean isAgentPaused() {
-        return children.last(agentName).filter(ChildProcess::isPaused).isPresent();
+        return children.last(agentName).filter(DemoProcess::isPaused).isPresent();
     }
 
     /** Starts the instance and its agent. */

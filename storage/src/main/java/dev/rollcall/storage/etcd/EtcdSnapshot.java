@@ -1,6 +1,6 @@
 package dev.rollcall.storage.etcd;
 
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.storage.files.Sha256;
 import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.LeaseRow;
@@ -39,7 +39,7 @@ public final class EtcdSnapshot {
     private final KeyBucket keys;
     private final long contentHash;
 
-    private EtcdSnapshot(BoltFile file, boolean checkHash, Progress progress) throws IOException {
+    private EtcdSnapshot(BoltFile file, boolean checkHash, ReadProgress progress) throws IOException {
         path = file.path();
         sizeBytes = file.sizeBytes();
         hasHash = hasHash(file);
@@ -71,7 +71,7 @@ public final class EtcdSnapshot {
      * @param checkHash whether the hash at its end is verified, if it has one
      * @throws IOException if it cannot be read or restored; the message says what to do
      */
-    public static EtcdSnapshot read(Path path, boolean checkHash, Progress progress) throws IOException {
+    public static EtcdSnapshot read(Path path, boolean checkHash, ReadProgress progress) throws IOException {
         try (BoltFile file = BoltFile.open(path)) {
             return new EtcdSnapshot(file, checkHash, progress);
         }
@@ -88,7 +88,7 @@ public final class EtcdSnapshot {
                 : file.damaged("it has " + size + " bytes, more than the " + withHash + " of the snapshot in it");
     }
 
-    private static void checkHash(BoltFile file, Progress progress) throws IOException {
+    private static void checkHash(BoltFile file, ReadProgress progress) throws IOException {
         MessageDigest sha = Sha256.create();
         long end = file.fileBytes() - HASH_BYTES;
         for (long at = 0; at < end; at += BUFFER_BYTES) {
@@ -100,7 +100,7 @@ public final class EtcdSnapshot {
         }
     }
 
-    private static long checkEntries(BoltFile file, KeyBucket keys, Progress progress) throws IOException {
+    private static long checkEntries(BoltFile file, KeyBucket keys, ReadProgress progress) throws IOException {
         CRC32C crc = new CRC32C();
         long[] done = {0};
         for (String bucket : file.buckets()) {
@@ -119,7 +119,7 @@ public final class EtcdSnapshot {
     }
 
     /** Reads the file again, and passes every revision of every key in the order of row ids. */
-    public void forEachRow(RowSink sink, Progress progress) throws IOException {
+    public void forEachRow(RowSink sink, ReadProgress progress) throws IOException {
         try (BoltFile file = BoltFile.open(path)) {
             keys.convert(file, sink, progress);
         }

@@ -127,7 +127,7 @@ final class KeyBucket {
     }
 
     /** Passes all rows in order. A state file has a row at its compact revision, which etcd may have deleted. */
-    void convert(BoltFile file, EtcdSnapshot.RowSink sink, Progress progress) throws IOException {
+    void convert(BoltFile file, EtcdSnapshot.RowSink sink, ReadProgress progress) throws IOException {
         Set<Long> detached = new HashSet<>(withoutLease.values());
         Position position = new Position();
         long[] done = {0};

@@ -4,8 +4,8 @@ import java.io.IOException;
 
 /** Receives the progress of the steps that read a snapshot. */
 @FunctionalInterface
-public interface Progress {
-    Progress NONE = (step, done, total) -> {};
+public interface ReadProgress {
+    ReadProgress NONE = (step, done, total) -> {};
 
     /**
      * Called often, by the thread that reads.

@@ -1,8 +1,8 @@
 package dev.rollcall.storage.lease;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.crowd.MissingAgents;
-import dev.rollcall.common.crowd.ReturningAgents;
+import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.storage.api.pacing.MissingAgents;
+import dev.rollcall.storage.api.pacing.ReturningAgents;
 import dev.rollcall.storage.row.LeaseRow;
 import java.util.ArrayList;
 import java.util.Comparator;

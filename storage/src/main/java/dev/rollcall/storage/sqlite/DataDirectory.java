@@ -1,7 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.file.ProcessUser;
+import dev.rollcall.storage.files.PrivateFiles;
+import dev.rollcall.storage.files.ProcessUser;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;

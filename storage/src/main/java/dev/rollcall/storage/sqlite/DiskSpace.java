@@ -1,6 +1,6 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -2,7 +2,7 @@ package dev.rollcall.storage.sqlite;
 
 import dev.rollcall.storage.apply.StateBatch;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
-import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.storage.etcd.ReadProgress;
 import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.LeaseRow;
@@ -27,7 +27,7 @@ final class EtcdImport {
         this.file = file;
     }
 
-    static void write(EtcdSnapshot snapshot, Path state, Progress progress) throws IOException {
+    static void write(EtcdSnapshot snapshot, Path state, ReadProgress progress) throws IOException {
         try (StateFile file = StateFile.open(state)) {
             EtcdImport writer = new EtcdImport(snapshot, file);
             snapshot.forEachRow(writer::add, progress);

@@ -1,10 +1,10 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.SnapshotMeta;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,8 +1,8 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.LogWrite;
+import dev.rollcall.storage.files.PrivateFiles;
 import dev.rollcall.storage.row.Checksum;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,9 +1,9 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.core.HardState;
 import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.raft.core.TermRun;
+import dev.rollcall.storage.files.PrivateFiles;
 import dev.rollcall.storage.row.Checksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.storage.apply.StateImage;
+import dev.rollcall.storage.files.PrivateFiles;
 import dev.rollcall.storage.member.MemberRow;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

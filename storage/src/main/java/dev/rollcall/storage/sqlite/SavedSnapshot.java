@@ -1,12 +1,12 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.text.Sha256;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
-import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.storage.etcd.ReadProgress;
+import dev.rollcall.storage.files.PrivateFiles;
+import dev.rollcall.storage.files.Sha256;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.row.KvRow;
@@ -45,9 +45,9 @@ public final class SavedSnapshot {
     private final Path path;
     private final long stateBytes;
     private final @Nullable EtcdSnapshot etcd;
-    private final Progress progress;
+    private final ReadProgress progress;
 
-    private SavedSnapshot(Path path, boolean checkHash, Progress progress) throws IOException {
+    private SavedSnapshot(Path path, boolean checkHash, ReadProgress progress) throws IOException {
         this.path = path;
         this.progress = progress;
         etcd = EtcdSnapshot.isOne(path) ? EtcdSnapshot.read(path, checkHash, progress) : null;
@@ -105,7 +105,7 @@ public final class SavedSnapshot {
      * @throws IOException if it cannot be read, is another kind of file, or the hash does not match
      */
     public static SavedSnapshot open(Path path) throws IOException {
-        return open(path, true, Progress.NONE);
+        return open(path, true, ReadProgress.NONE);
     }
 
     /**
@@ -114,7 +114,7 @@ public final class SavedSnapshot {
      * @param checkHash false ignores the hash. The checksums of the rows are still verified
      * @param progress of this call and of later ones
      */
-    public static SavedSnapshot open(Path path, boolean checkHash, Progress progress) throws IOException {
+    public static SavedSnapshot open(Path path, boolean checkHash, ReadProgress progress) throws IOException {
         return new SavedSnapshot(path, checkHash, progress);
     }
 

@@ -1,8 +1,8 @@
 package dev.rollcall.storage.sqlite;
 
-import dev.rollcall.common.file.PrivateFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.apply.StateImage;
+import dev.rollcall.storage.files.PrivateFiles;
 import dev.rollcall.storage.member.MemberTable;
 import dev.rollcall.storage.row.StateMeta;
 import java.io.EOFException;

@@ -61,7 +61,7 @@ class EtcdSnapshotFuzzTest {
         for (int round = 0; round < ROUNDS; round++) {
             Path path = Files.write(temp.resolve("etcd.db"), change(original, pageBytes, random));
             try {
-                run(EtcdSnapshot.read(path, false, Progress.NONE));
+                run(EtcdSnapshot.read(path, false, ReadProgress.NONE));
             } catch (IOException e) {
                 assertTrue(String.valueOf(e.getMessage()).startsWith(path + " "), e::toString);
                 refused++;
@@ -115,7 +115,7 @@ class EtcdSnapshotFuzzTest {
                     assertTrue(rows.isEmpty() || rows.lastKey() < row.rowId());
                     rows.put(row.rowId(), row);
                 },
-                Progress.NONE);
+                ReadProgress.NONE);
         ValueLoader values = id -> Objects.requireNonNull(rows.get(id)).value();
         ReplicatedState state = ReplicatedState.recover(
                 new StateImage(

@@ -55,10 +55,10 @@ class EtcdSnapshotTest {
     }
 
     private EtcdSnapshot read(byte[] content) throws IOException {
-        return EtcdSnapshot.read(Files.write(temp.resolve("etcd.db"), content), true, Progress.NONE);
+        return EtcdSnapshot.read(Files.write(temp.resolve("etcd.db"), content), true, ReadProgress.NONE);
     }
 
-    private Path restore(byte[] content, long bump, Progress progress) throws IOException {
+    private Path restore(byte[] content, long bump, ReadProgress progress) throws IOException {
         Path data = temp.resolve("member-" + ++restores);
         List<MemberRow> members = List.of(new MemberRow(1, "", MemberRole.VOTER, List.of("http://a:2380"), List.of()));
         SavedSnapshot.open(Files.write(temp.resolve("etcd.db"), content), true, progress)
@@ -67,7 +67,7 @@ class EtcdSnapshotTest {
     }
 
     private void restored(byte[] content, long bump, Consumer<ReplicatedState> check) throws IOException {
-        try (DataDirectory directory = DataDirectory.open(restore(content, bump, Progress.NONE));
+        try (DataDirectory directory = DataDirectory.open(restore(content, bump, ReadProgress.NONE));
                 SqliteState file = SqliteState.open(directory, directory.stateFileName(), () -> Long.MAX_VALUE)) {
             check.accept(ReplicatedState.recover(file.image(), file, new StateLimits(4 << 10, 64 << 20)));
         }
@@ -99,7 +99,7 @@ class EtcdSnapshotTest {
 
     private void assertRefused(String expected, byte[] content) {
         String message = ""
-                + assertThrows(IOException.class, () -> restore(content, 0, Progress.NONE))
+                + assertThrows(IOException.class, () -> restore(content, 0, ReadProgress.NONE))
                         .getMessage();
         assertTrue(message.startsWith(temp.resolve("etcd.db") + " ") && message.contains(expected), message);
         assertFalse(Files.exists(temp.resolve("member-" + restores)));

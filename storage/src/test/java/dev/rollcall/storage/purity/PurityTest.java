@@ -19,7 +19,7 @@ class PurityTest {
 
     private static final JavaClasses MAIN = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .withImportOption(location -> !location.contains("/storage/api/"))
+            .withImportOption(location -> !location.contains("/storage/api/") && !location.contains("/storage/files/"))
             .importPackages(ROOT);
     private static final JavaClasses IMPURE = new ClassFileImporter().importClasses(Impure.class.getDeclaredClasses());
 

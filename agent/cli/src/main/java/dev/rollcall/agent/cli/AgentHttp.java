@@ -4,10 +4,10 @@ import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.common.text.TargetText;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.syntax.TargetText;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.json.JsonObject;
@@ -44,11 +44,11 @@ final class AgentHttp implements AgentApi {
 
     private static final int MAX_BODY_BYTES = 1 << 30;
 
-    private final List<Endpoint> endpoints;
+    private final List<StoreEndpoint> endpoints;
     private final boolean hasToken;
     private final HttpCall.Client client;
 
-    AgentHttp(List<Endpoint> endpoints, @Nullable TlsCredentials tls, @Nullable String token) {
+    AgentHttp(List<StoreEndpoint> endpoints, @Nullable TlsCredentials tls, @Nullable String token) {
         this.endpoints = endpoints;
         this.hasToken = token != null;
         this.client = new HttpCall.Client(tls, token);
@@ -56,7 +56,7 @@ final class AgentHttp implements AgentApi {
 
     /** Asks one agent, which may be down, with a short timeout for the connection. */
     @Override
-    public HttpResult get(Endpoint endpoint, String path) throws IOException {
+    public HttpResult get(StoreEndpoint endpoint, String path) throws IOException {
         try {
             return new HttpCall(client, endpoint, path, READ_TIMEOUT)
                     .connectWithin(PROBE_TIMEOUT)
@@ -143,7 +143,7 @@ final class AgentHttp implements AgentApi {
     }
 
     /** Opens an event stream of one agent. Reads fail when its heartbeats stop. */
-    InputStream events(Endpoint endpoint, String path) {
+    InputStream events(StoreEndpoint endpoint, String path) {
         try {
             HttpCall call = new HttpCall(client, endpoint, path, SILENCE_TIMEOUT).accept("text/event-stream");
             if (call.status() != 200) {
@@ -162,7 +162,7 @@ final class AgentHttp implements AgentApi {
     private HttpResult request(String method, String path, String content, @Nullable String field, Duration timeout) {
         List<String> silent = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        for (Endpoint endpoint : endpoints) {
+        for (StoreEndpoint endpoint : endpoints) {
             boolean connected = false;
             try {
                 HttpCall call = new HttpCall(client, endpoint, path, timeout);
@@ -198,7 +198,7 @@ final class AgentHttp implements AgentApi {
         throw new CommandException(String.join("; ", problems));
     }
 
-    private @Nullable String whyNoAgent(Endpoint endpoint, HttpResult response) {
+    private @Nullable String whyNoAgent(StoreEndpoint endpoint, HttpResult response) {
         int status = response.status();
         // A proxy in front of an agent responds with 502 to 504.
         if (status == 401 || (status >= 502 && status <= 504)) {
@@ -210,7 +210,7 @@ final class AgentHttp implements AgentApi {
                 : problem;
     }
 
-    private CommandException refusal(Endpoint endpoint, HttpResult response) {
+    private CommandException refusal(StoreEndpoint endpoint, HttpResult response) {
         String detail = response.detail();
         if (response.status() == 401 && !hasToken) {
             detail =

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

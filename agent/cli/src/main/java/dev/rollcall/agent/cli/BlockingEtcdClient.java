@@ -3,22 +3,22 @@ package dev.rollcall.agent.cli;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamSink;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.storage.api.AuthenticateRequest;
 import dev.rollcall.storage.api.AuthenticateResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Context;
@@ -60,13 +60,13 @@ final class BlockingEtcdClient implements AutoCloseable {
     private final Context loop = vertx.getOrCreateContext();
     private final Upstream upstream;
     private volatile Caller caller;
-    private final List<Endpoint> endpoints;
+    private final List<StoreEndpoint> endpoints;
     private final @Nullable TlsCredentials tls;
     private final String caOption;
 
     /** @param caOption the option that names the authority of these endpoints */
     BlockingEtcdClient(
-            List<Endpoint> endpoints, @Nullable TlsCredentials tls, String caOption, @Nullable String token) {
+            List<StoreEndpoint> endpoints, @Nullable TlsCredentials tls, String caOption, @Nullable String token) {
         this.caller = Caller.AGENT.withToken(token);
         upstream = new Upstream(vertx, endpoints, OPTIONS.withTls(tls), new Random());
         this.endpoints = endpoints;
@@ -111,13 +111,13 @@ final class BlockingEtcdClient implements AutoCloseable {
     }
 
     /** Sends a request to one endpoint, without failover. */
-    <T extends Message> Future<T> start(Endpoint endpoint, EtcdMethod method, Message request, Parser<T> parser) {
+    <T extends Message> Future<T> start(StoreEndpoint endpoint, EtcdMethod method, Message request, Parser<T> parser) {
         return start(upstream.to(endpoint), method, request, parser)
                 .recover(failure -> explain(failure, List.of(endpoint)));
     }
 
     /** Requests the status of one endpoint. */
-    Future<StatusResponse> status(Endpoint endpoint) {
+    Future<StatusResponse> status(StoreEndpoint endpoint) {
         return start(endpoint, EtcdMethod.STATUS, StatusRequest.getDefaultInstance(), StatusResponse.parser());
     }
 
@@ -191,7 +191,7 @@ final class BlockingEtcdClient implements AutoCloseable {
     }
 
     /** Fails with an error that says what to do. That of the transport only says which bytes it did not expect. */
-    private <T> Future<T> explain(Throwable failure, List<Endpoint> tried) {
+    private <T> Future<T> explain(Throwable failure, List<StoreEndpoint> tried) {
         if (!(failure instanceof EtcdException error)) {
             return Future.failedFuture(failure);
         }
@@ -210,7 +210,7 @@ final class BlockingEtcdClient implements AutoCloseable {
             return Future.failedFuture(new EtcdException(error.code(), text));
         }
         boolean foreign = EtcdError.of(error) == null;
-        List<Endpoint> doubtful = tried.stream()
+        List<StoreEndpoint> doubtful = tried.stream()
                 .filter(endpoint ->
                         foreign && (OTHER_SERVER.contains(error.code()) || upstream.failedHandshake(endpoint)))
                 .toList();

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.tls.CertificateAuthority.Use;
-import dev.rollcall.agent.tls.CertificateAuthority.Validity;
-import dev.rollcall.agent.tls.CertificateDirectory;
-import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
+import dev.rollcall.agent.transport.tls.CertificateDirectory;
+import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.registry.platform.settings.Values;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,19 +1,19 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.CommandHelp;
-import dev.rollcall.agent.base.CommandJars;
-import dev.rollcall.agent.base.CommandRunner;
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.help.CommandTree;
 import dev.rollcall.agent.cli.help.CompletionCommand;
 import dev.rollcall.agent.cli.help.Overview;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.migrate.CopyException;
-import dev.rollcall.common.platform.Platform;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.platform.process.CommandEntry;
+import dev.rollcall.registry.platform.process.CommandHelp;
+import dev.rollcall.registry.platform.process.CommandJars;
+import dev.rollcall.registry.platform.runtime.Platform;
+import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.Values;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Model.OptionSpec;
             "Runs an agent, or queries and controls one. The exit code is 2 for invalid arguments and 1 for other errors."
         },
         customSynopsis = "rollcall COMMAND [OPTIONS]")
-public final class Commands implements CommandRunner {
+public final class Commands implements CommandEntry {
     static final String DEFAULT_ENDPOINT = "http://127.0.0.1:2379";
     private static final List<Class<?>> ALL = List.of(
             ServicesCommand.class,

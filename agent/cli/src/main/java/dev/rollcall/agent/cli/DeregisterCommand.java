@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.HttpCall;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.base.Version;
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.doctor.Forecast;
 import dev.rollcall.agent.cli.doctor.UpgradeGate;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.platform.process.Version;
+import dev.rollcall.registry.platform.settings.Values;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;

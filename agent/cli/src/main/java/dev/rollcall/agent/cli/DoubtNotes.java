@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.Doubt;
 import java.util.List;
 import java.util.stream.Stream;

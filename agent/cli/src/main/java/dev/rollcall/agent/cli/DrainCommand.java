@@ -1,9 +1,9 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.platform.settings.Booleans;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;

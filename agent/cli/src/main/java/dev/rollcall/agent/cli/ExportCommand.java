@@ -2,12 +2,12 @@ package dev.rollcall.agent.cli;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.migrate.EtcdExport;
 import dev.rollcall.agent.cli.migrate.EtcdStore;
 import dev.rollcall.agent.cli.migrate.Messages;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -86,7 +86,7 @@ final class ExportCommand {
         @Override
         public void run() {
             TlsOptions targetTls = new TlsOptions("--to-", ca, certificate, key, skipVerification);
-            List<Endpoint> targets = parse("--to: ", () -> targetTls.parse(to));
+            List<StoreEndpoint> targets = parse("--to: ", () -> targetTls.parse(to));
             CredentialOptions.Login login = targetLogin();
             try (BlockingEtcdClient source = etcdClient();
                     BlockingEtcdClient target =

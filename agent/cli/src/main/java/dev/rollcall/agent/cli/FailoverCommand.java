@@ -1,9 +1,9 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.doctor.RuleChecks;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.platform.settings.Values;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;

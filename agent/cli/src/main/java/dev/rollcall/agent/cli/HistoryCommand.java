@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import java.time.Instant;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Booleans;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.migrate.ConsulApi;
 import dev.rollcall.agent.cli.migrate.ConsulImport;
 import dev.rollcall.agent.cli.migrate.CopyException;
 import dev.rollcall.agent.cli.migrate.ImportReport;
 import dev.rollcall.agent.cli.migrate.Messages;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.settings.Booleans;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -136,7 +136,7 @@ final class ImportCommand {
         private ConsulApi agent() {
             HttpCall.Client client = new HttpCall.Client(tls(), token());
             List<String> problems = new ArrayList<>();
-            for (Endpoint endpoint : endpoints()) {
+            for (StoreEndpoint endpoint : endpoints()) {
                 ConsulApi api = new ConsulApi("the agent", client, endpoint, "", null);
                 try {
                     if (api.isRollcall()) {
@@ -192,7 +192,7 @@ final class ImportCommand {
                     !isOn("CONSUL_HTTP_SSL_VERIFY", true));
             HttpCall.Client client = new HttpCall.Client(
                     https ? options.credentials() : null, given(serverName, "CONSUL_TLS_SERVER_NAME"), headers());
-            Endpoint endpoint = parse("--from: ", () -> Endpoint.parse((https ? "https://" : "") + host));
+            StoreEndpoint endpoint = parse("--from: ", () -> StoreEndpoint.parse((https ? "https://" : "") + host));
             return new ConsulApi(
                     "Consul", client, endpoint, Objects.requireNonNullElse(parts.group(3), ""), datacenter);
         }

@@ -2,8 +2,8 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.StatusReason;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.JsonReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

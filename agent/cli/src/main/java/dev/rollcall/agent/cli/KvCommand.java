@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.Event;

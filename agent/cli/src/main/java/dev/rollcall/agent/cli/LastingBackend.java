@@ -1,16 +1,16 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ final class LastingBackend {
     private LastingBackend() {}
 
     static Backend create(
-            Vertx vertx, List<Endpoint> endpoints, @Nullable TlsCredentials tls, CredentialOptions credentials) {
+            Vertx vertx, List<StoreEndpoint> endpoints, @Nullable TlsCredentials tls, CredentialOptions credentials) {
         Backend store = new Upstream(vertx, endpoints, ClientOptions.DEFAULT.withTls(tls), new Random());
         if (tls != null) {
             repeat(vertx, tls::refresh);

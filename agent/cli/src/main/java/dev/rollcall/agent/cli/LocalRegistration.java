@@ -1,10 +1,10 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.run.Launcher;
-import dev.rollcall.agent.cli.run.Registration;
+import dev.rollcall.agent.cli.run.ProcessRegistration;
+import dev.rollcall.client.wire.AgentRegistration;
 import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.client.wire.Heartbeat;
-import dev.rollcall.common.registration.AgentRegistration;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.Json;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * Registers the process of {@code rollcall run} with a running agent. An additional TTL check ends
  * the registration if this command is killed.
  */
-final class LocalRegistration implements Registration, AgentRegistration.Transport {
+final class LocalRegistration implements ProcessRegistration, AgentRegistration.Transport {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Pattern OWNER = Pattern.compile("process (\\d{1,18}) .*");
     private static final int NOT_FOUND = 404;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberAddRequest;
 import dev.rollcall.storage.api.MemberAddResponse;
@@ -126,7 +126,7 @@ final class MemberCommand {
         }
 
         private static boolean isLoopback(String url) {
-            return HostAddress.isLoopback(Endpoint.parse(url).host());
+            return HostAddress.isLoopback(StoreEndpoint.parse(url).host());
         }
 
         private String initialCluster(List<Member> members, long added) {

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.JsonReader;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.MoveLeaderResponse;
 import dev.rollcall.storage.api.StatusResponse;
@@ -23,15 +23,15 @@ final class MoveLeaderCommand extends RemoteCommand implements Runnable {
         try (BlockingEtcdClient calls = etcdClient()) {
             long id = MemberCommand.idOf(calls, member);
             var request = MoveLeaderRequest.newBuilder().setTargetID(id).build();
-            Endpoint leader = leader(calls, endpoints());
+            StoreEndpoint leader = leader(calls, endpoints());
             BlockingEtcdClient.await(calls.start(leader, EtcdMethod.MOVE_LEADER, request, MoveLeaderResponse.parser()));
             String hexId = Long.toHexString(id);
             printResult(new JsonObject().put("leader", hexId), "member " + hexId + " is now the leader");
         }
     }
 
-    private static Endpoint leader(BlockingEtcdClient calls, List<Endpoint> endpoints) {
-        for (Endpoint endpoint : endpoints) {
+    private static StoreEndpoint leader(BlockingEtcdClient calls, List<StoreEndpoint> endpoints) {
+        for (StoreEndpoint endpoint : endpoints) {
             try {
                 StatusResponse status = BlockingEtcdClient.await(calls.status(endpoint));
                 if (status.getLeader() != 0

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;

@@ -2,11 +2,11 @@ package dev.rollcall.agent.cli;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -92,8 +92,8 @@ public abstract class RemoteCommand extends BaseCommand {
     }
 
     /** The endpoints. An invalid one is a usage error. */
-    protected final List<Endpoint> endpoints() {
-        List<Endpoint> all = parse("", () -> tls.parse(endpoints));
+    protected final List<StoreEndpoint> endpoints() {
+        List<StoreEndpoint> all = parse("", () -> tls.parse(endpoints));
         // A variable may be meant for another cluster. An agent on this host may lead to members with TLS.
         boolean wantsTls =
                 Stream.of("--cacert", "--cert").anyMatch(spec().commandLine().getParseResult()::hasMatchedOption);

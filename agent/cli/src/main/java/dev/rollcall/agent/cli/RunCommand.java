@@ -1,11 +1,11 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.net.HostName;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
-import dev.rollcall.agent.cli.run.Registration;
+import dev.rollcall.agent.cli.run.ProcessRegistration;
 import dev.rollcall.agent.cli.run.Supervisor;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostName;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -80,7 +80,8 @@ final class RunCommand extends LastingCommand {
         }
         List<String> agentFlags = words.subList(0, words.size() - command.size());
         String members = parsed.hasMatchedOption("--endpoints") ? join : orVariable(join, "ROLLCALL_JOIN");
-        Registration registration = members == null ? local(parsed, agentFlags) : own(parsed, members, agentFlags);
+        ProcessRegistration registration =
+                members == null ? local(parsed, agentFlags) : own(parsed, members, agentFlags);
         try {
             return new Supervisor(registration, this::report).run(command);
         } catch (CompletionException e) {
@@ -89,7 +90,7 @@ final class RunCommand extends LastingCommand {
         }
     }
 
-    private Registration local(ParseResult parsed, List<String> agentFlags) {
+    private ProcessRegistration local(ParseResult parsed, List<String> agentFlags) {
         if (!agentFlags.isEmpty()) {
             String word = agentFlags.get(0).split("=", 2)[0];
             refuseIf(!word.startsWith("-"), "'" + word + "' is no option: write the command after --");
@@ -112,7 +113,7 @@ final class RunCommand extends LastingCommand {
         }));
     }
 
-    private Registration own(ParseResult parsed, String members, List<String> agentFlags) {
+    private ProcessRegistration own(ParseResult parsed, String members, List<String> agentFlags) {
         List<String> flags = new ArrayList<>(List.of("--join=" + members));
         // An agent without a name has that of its host, which other agents of this host would share.
         String name = orVariable(agentName, "ROLLCALL_NAME");

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.common.registration.AgentRegistration;
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.HostNames;
+import dev.rollcall.client.wire.AgentRegistration;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;

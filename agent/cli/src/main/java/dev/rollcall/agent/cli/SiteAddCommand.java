@@ -1,19 +1,19 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.Interruption;
-import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.http.LinkProblems;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
+import dev.rollcall.registry.platform.process.Interruption;
+import dev.rollcall.registry.platform.settings.Values;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -164,14 +164,15 @@ final class SiteAddCommand extends SiteCommand.Change {
         } else if (user != null && passwordFile != null) {
             secrets.putAll(Map.of("user", user, "password", PasswordFile.read(passwordFile)));
         }
-        List<Endpoint> endpoints = tls.parse(join);
-        boolean encrypted = endpoints.stream().allMatch(Endpoint::tls);
+        List<StoreEndpoint> endpoints = tls.parse(join);
+        boolean encrypted = endpoints.stream().allMatch(StoreEndpoint::tls);
         refuseIf(!tls.paths().isEmpty() && !encrypted, "certificates need https in --join");
         List<String> labels = services.stream()
                 .map(name -> Labels.of(Labels.requireName("service", name.strip())))
                 .distinct()
                 .toList();
-        return new SiteLink(endpoints.stream().map(Endpoint::toString).toList(), labels, expireAfter, secrets, force);
+        return new SiteLink(
+                endpoints.stream().map(StoreEndpoint::toString).toList(), labels, expireAfter, secrets, force);
     }
 
     private static String pem(String file) {

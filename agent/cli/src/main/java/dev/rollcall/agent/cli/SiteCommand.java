@@ -1,11 +1,11 @@
 package dev.rollcall.agent.cli;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.doctor.FleetChecks;
 import dev.rollcall.agent.cli.http.LinkProblems;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.TxnParts;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;

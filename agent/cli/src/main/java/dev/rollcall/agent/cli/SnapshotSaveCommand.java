@@ -1,10 +1,10 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.SnapshotRequest;
 import dev.rollcall.storage.api.SnapshotResponse;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.Sha256;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedInputStream;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.RuleChecks;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Split;
 import io.vertx.core.json.JsonArray;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.Builds;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -37,9 +37,9 @@ final class StatusCommand extends RemoteCommand implements Callable<Integer> {
         boolean healthy = true;
         AgentApi http = agentHttp();
         try (BlockingEtcdClient calls = etcdClient()) {
-            Map<Endpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
+            Map<StoreEndpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();
             endpoints().forEach(endpoint -> responses.put(endpoint, calls.status(endpoint)));
-            for (Map.Entry<Endpoint, Future<StatusResponse>> response : responses.entrySet()) {
+            for (Map.Entry<StoreEndpoint, Future<StatusResponse>> response : responses.entrySet()) {
                 JsonObject row = JsonObject.of("endpoint", response.getKey().toString());
                 try {
                     StatusResponse status = BlockingEtcdClient.await(response.getValue());
@@ -73,7 +73,7 @@ final class StatusCommand extends RemoteCommand implements Callable<Integer> {
                 .put("errors", new JsonArray(status.getErrorsList()));
     }
 
-    private static void addRow(Table table, Endpoint endpoint, StatusResponse status, String build) {
+    private static void addRow(Table table, StoreEndpoint endpoint, StatusResponse status, String build) {
         long id = status.getHeader().getMemberId();
         table.row(
                 endpoint,

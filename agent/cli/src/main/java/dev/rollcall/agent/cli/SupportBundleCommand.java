@@ -4,8 +4,8 @@ import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.storage.files.PrivateFiles;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -69,7 +69,7 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
             StringWriter text = new StringWriter();
             DoctorCommand.print(diagnosis.checks(), CheckOutcome::isDecisive, new PrintWriter(text, true));
             add(zip, "doctor.txt", text.toString());
-            for (Endpoint agent : diagnosis.agents()) {
+            for (StoreEndpoint agent : diagnosis.agents()) {
                 addAgent(zip, api, agent);
             }
         } catch (FileAlreadyExistsException e) {
@@ -86,7 +86,7 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
         return complete == 0 ? 1 : 0;
     }
 
-    private void addAgent(ZipOutputStream zip, AgentApi api, Endpoint agent) throws IOException {
+    private void addAgent(ZipOutputStream zip, AgentApi api, StoreEndpoint agent) throws IOException {
         // The same address can be given with and without TLS.
         String directory = (agent.tls() ? "https_" : "") + agent.authority().replaceAll("[^A-Za-z0-9.-]", "_");
         String problem = Diagnosis.whyNoAgent(api, agent, false);

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Signals;
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.cli.template.Feeds;
 import dev.rollcall.agent.cli.template.OutputFile;
+import dev.rollcall.agent.cli.template.TemplateFeeds;
 import dev.rollcall.agent.cli.template.Updater;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.process.Signals;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -80,12 +80,12 @@ final class TemplateCommand extends LastingCommand {
     @Override
     public Integer call() throws InterruptedException {
         requireConsistentOptions();
-        Feeds.Names serviceNames = serviceNames();
+        TemplateFeeds.Names serviceNames = serviceNames();
         HostResolver.shortenJvmCache();
-        List<Feeds.Agent> agents = new ArrayList<>();
+        List<TemplateFeeds.Agent> agents = new ArrayList<>();
         endpoints().forEach(endpoint -> agents.add(path -> open(endpoint, path)));
         request(http -> http); // Wrong certificates and passwords are errors at the start.
-        try (Feeds feeds = new Feeds(agents, serviceNames, emptyDelay, this::report)) {
+        try (TemplateFeeds feeds = new TemplateFeeds(agents, serviceNames, emptyDelay, this::report)) {
             Updater updater = new Updater(template, resilience.isOn(), feeds, this::report);
             if (to == null) {
                 out().print(updater.renderOnce("", false));
@@ -108,11 +108,11 @@ final class TemplateCommand extends LastingCommand {
         }
     }
 
-    private Feeds.Names serviceNames() {
+    private TemplateFeeds.Names serviceNames() {
         String text = (names == null ? variable(NAMES) : names).strip();
         return switch (text.toLowerCase(Locale.ROOT)) {
-            case "", "registered" -> Feeds.Names.REGISTERED;
-            case "labels" -> Feeds.Names.LABELS;
+            case "", "registered" -> TemplateFeeds.Names.REGISTERED;
+            case "labels" -> TemplateFeeds.Names.LABELS;
             default ->
                 throw usage((names == null ? NAMES : "--names") + ": '" + text + "' has to be registered or labels");
         };
@@ -127,7 +127,7 @@ final class TemplateCommand extends LastingCommand {
         refuseIf(wait != null && once, "--wait and --once contradict each other");
     }
 
-    private InputStream open(Endpoint endpoint, String path) throws IOException {
+    private InputStream open(StoreEndpoint endpoint, String path) throws IOException {
         try {
             return request(http -> http.events(endpoint, path));
         } catch (CommandException e) {

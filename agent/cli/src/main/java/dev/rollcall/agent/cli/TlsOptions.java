@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -69,10 +69,10 @@ final class TlsOptions {
     }
 
     /** Adds https to endpoints without a scheme if TLS is wanted, as {@code etcdctl} does. */
-    List<Endpoint> parse(String endpoints) {
+    List<StoreEndpoint> parse(String endpoints) {
         boolean tls = !plainText || skipVerification || ca != null || certificate != null;
         return Arrays.stream(endpoints.split(",", -1))
-                .map(each -> Endpoint.parse(tls && !each.contains("://") ? "https://" + each.strip() : each))
+                .map(each -> StoreEndpoint.parse(tls && !each.contains("://") ? "https://" + each.strip() : each))
                 .toList();
     }
 

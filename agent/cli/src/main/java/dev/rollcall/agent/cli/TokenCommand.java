@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.registry.platform.settings.GoDuration;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.TokenCreateRequest;
 import dev.rollcall.storage.api.TokenCreateResponse;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.base.gateway.Resilience;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.net.Authority;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.model.Resilience;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.platform.settings.Values;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -68,12 +68,12 @@ final class XdsCommand {
         }
 
         /** @param files the paths of {@link TlsOptions#paths} */
-        abstract JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files);
+        abstract JsonObject bootstrap(List<StoreEndpoint> agents, Map<String, String> files);
 
         @Override
         public final void run() {
             try {
-                List<Endpoint> agents = tls.parse(endpoints);
+                List<StoreEndpoint> agents = tls.parse(endpoints);
                 JsonObject node = JsonObject.of("id", id.isEmpty() ? spec().name() : id, "cluster", spec().name());
                 // Node.js needs a locality, also an empty one.
                 node.put("locality", zone.isEmpty() ? new JsonObject() : JsonObject.of("zone", zone));
@@ -81,7 +81,7 @@ final class XdsCommand {
                         "metadata",
                         JsonObject.of(Resilience.METADATA_KEY, resilienceLevel().label()));
                 Map<String, String> files = tls.paths();
-                boolean secure = agents.stream().allMatch(Endpoint::tls);
+                boolean secure = agents.stream().allMatch(StoreEndpoint::tls);
                 refuseIf(!files.isEmpty() && !secure, "certificates need --endpoints that begin with https://");
                 JsonObject file = JsonObject.of("node", node).mergeIn(bootstrap(agents, files));
                 out().println(file.encodePrettily());
@@ -100,14 +100,14 @@ final class XdsCommand {
                 Map.of("cacert", "ca_certificate_file", "cert", "certificate_file", "key", "private_key_file");
 
         @Override
-        JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files) {
+        JsonObject bootstrap(List<StoreEndpoint> agents, Map<String, String> files) {
             JsonObject config = new JsonObject();
             files.forEach((option, path) -> config.put(FIELDS.get(option), path));
             if (!files.isEmpty()) {
                 report("gRPC-Java ignores these certificates: it uses the trust store of its JVM, and sends none");
             }
             JsonArray servers = new JsonArray();
-            for (Endpoint agent : agents) {
+            for (StoreEndpoint agent : agents) {
                 JsonObject credentials = agent.tls()
                         ? JsonObject.of("type", "tls", "config", config)
                         : JsonObject.of("type", "insecure");
@@ -193,7 +193,7 @@ final class XdsCommand {
         private @Nullable String token;
 
         @Override
-        JsonObject bootstrap(List<Endpoint> agents, Map<String, String> files) {
+        JsonObject bootstrap(List<StoreEndpoint> agents, Map<String, String> files) {
             refuseIf(listen.equals(admin), "--admin and --listen are both " + listen + ": use another port");
             if (agents.size() > 1) {
                 report("Envoy uses one agent: " + agents.get(0));
@@ -235,7 +235,7 @@ final class XdsCommand {
         }
 
         /** With envoy_grpc the agent would be a cluster, which a request could name in its Host header. */
-        private JsonObject agent(Endpoint agent, Map<String, String> files) {
+        private JsonObject agent(StoreEndpoint agent, Map<String, String> files) {
             JsonObject client = JsonObject.of("target_uri", agent.authority(), "stat_prefix", "xds");
             JsonObject arguments = new JsonObject();
             // Without pings, Envoy would never notice that the agent's host has lost power.

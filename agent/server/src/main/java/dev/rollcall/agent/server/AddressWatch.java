@@ -1,8 +1,8 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.member.Member;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.store.Member;
+import dev.rollcall.agent.transport.net.HostAddress;
 import io.vertx.core.Vertx;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,17 +1,17 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.http.BackendHealth;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.agent.adapters.http.operator.BackendHealth;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The parts of an agent that depend on its role: a voter has a store, a client forwards to members. */
-interface AgentRole extends BackendHealth.Role {
+public interface AgentRole extends BackendHealth.Role {
     /** Executes the etcd calls of clients. */
     Backend backend();
 
@@ -46,7 +46,7 @@ interface AgentRole extends BackendHealth.Role {
         return Crowd.NONE;
     }
 
-    /** See {@link dev.rollcall.agent.join.MemberDiscovery#seenAs}. */
+    /** See {@link dev.rollcall.agent.server.join.MemberDiscovery#seenAs}. */
     default String seenAs() {
         return "";
     }

@@ -1,18 +1,18 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.agent.tls.CertificateAuthority;
-import dev.rollcall.agent.tls.CertificateDirectory;
-import dev.rollcall.agent.tls.FullHandshakes;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.CertificateAuthority;
+import dev.rollcall.agent.transport.tls.CertificateDirectory;
+import dev.rollcall.agent.transport.tls.FullHandshakes;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;
@@ -224,7 +224,7 @@ public final class AppCdsTraining {
     private static void watch(int port) throws Exception {
         try (GrpcClient client = new GrpcClient(1)) {
             GrpcChannel channel =
-                    client.connect(new Endpoint("127.0.0.1", port)).get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                    client.connect(new StoreEndpoint("127.0.0.1", port)).get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
             WatchAndPut calls = new WatchAndPut(channel);
             channel.eventLoop().execute(calls);
             require(calls.responses.await(2L * READ_TIMEOUT_MS, TimeUnit.MILLISECONDS), "the watch");
@@ -235,8 +235,8 @@ public final class AppCdsTraining {
         CountDownLatch finished = new CountDownLatch(LOAD_CLIENTS);
         try (GrpcClient client = new GrpcClient(1)) {
             for (int i = 0; i < LOAD_CLIENTS; i++) {
-                GrpcChannel channel =
-                        client.connect(new Endpoint("127.0.0.1", port)).get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                GrpcChannel channel = client.connect(new StoreEndpoint("127.0.0.1", port))
+                        .get(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS);
                 channel.eventLoop().execute(new Load(channel, finished));
             }
             // On a slow disk, a part of the load has to suffice.

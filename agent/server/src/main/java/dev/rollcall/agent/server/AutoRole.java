@@ -1,36 +1,36 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.concurrency.ConcurrencyBackend;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.join.MemberQuery;
-import dev.rollcall.agent.member.api.MemberRemovedException;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.autopilot.AgentOffer;
-import dev.rollcall.agent.member.autopilot.MissingVote;
-import dev.rollcall.agent.member.membership.ReplacedAddresses;
-import dev.rollcall.agent.member.membership.StartupProgress;
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.mirror.LeaseKeeper;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.join.MemberQuery;
+import dev.rollcall.agent.store.autopilot.AgentOffer;
+import dev.rollcall.agent.store.autopilot.MissingVote;
+import dev.rollcall.agent.store.membership.ReplacedAddresses;
+import dev.rollcall.agent.store.membership.StartupProgress;
+import dev.rollcall.agent.store.port.MemberRemovedException;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.concurrency.ConcurrencyBackend;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.core.store.mirror.LeaseKeeper;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListResponse;
+import dev.rollcall.storage.api.pacing.Crowd;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import io.vertx.core.Future;
@@ -128,15 +128,15 @@ final class AutoRole implements AgentRole {
     }
 
     /** The agents in {@code --join} except for this one, which must not forward calls to itself. All can have the same flag. */
-    static List<Endpoint> others(AgentConfig config) {
-        List<Endpoint> all =
-                config.cluster().join().stream().map(Endpoint::parse).toList();
-        List<Endpoint> others =
+    static List<StoreEndpoint> others(AgentConfig config) {
+        List<StoreEndpoint> all =
+                config.cluster().join().stream().map(StoreEndpoint::parse).toList();
+        List<StoreEndpoint> others =
                 all.stream().filter(each -> !isOwn(config.listen(), each)).toList();
         return others.isEmpty() ? all : others;
     }
 
-    private static boolean isOwn(AgentConfig.Listen listen, Endpoint endpoint) {
+    private static boolean isOwn(AgentConfig.Listen listen, StoreEndpoint endpoint) {
         String host = endpoint.host();
         return Stream.concat(listen.clientUrls().stream(), listen.advertiseClientUrls().stream())
                 .anyMatch(url -> url.port() == endpoint.port()

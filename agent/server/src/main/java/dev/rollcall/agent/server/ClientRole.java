@@ -1,22 +1,22 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.concurrency.ConcurrencyBackend;
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.join.MemberDiscovery;
-import dev.rollcall.agent.join.SavedAuthentication;
-import dev.rollcall.agent.join.StoreGuard;
-import dev.rollcall.agent.join.UpstreamAddress;
-import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.join.MemberDiscovery;
+import dev.rollcall.agent.server.join.SavedAuthentication;
+import dev.rollcall.agent.server.join.StoreGuard;
+import dev.rollcall.agent.server.join.UpstreamAddress;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.storeclient.concurrency.ConcurrencyBackend;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.StatusResponse;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -26,7 +26,7 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The role of an agent without a store: forwards all calls to members. */
-record ClientRole(
+public record ClientRole(
         Vertx vertx,
         Upstream connection,
         MemberDiscovery members,
@@ -37,16 +37,16 @@ record ClientRole(
         implements AgentRole {
     private static final long STATUS_TIMEOUT_MS = 10_000;
 
-    static ClientRole of(Vertx vertx, AgentConfig config) {
+    public static ClientRole of(Vertx vertx, AgentConfig config) {
         List<String> join = config.cluster().join();
-        return of(vertx, config, join.stream().map(Endpoint::parse).toList(), id -> false);
+        return of(vertx, config, join.stream().map(StoreEndpoint::parse).toList(), id -> false);
     }
 
     /**
      * @param known members or other agents
      * @param isSelf whether a member id is one of this agent
      */
-    static ClientRole of(Vertx vertx, AgentConfig config, List<Endpoint> known, LongPredicate isSelf) {
+    static ClientRole of(Vertx vertx, AgentConfig config, List<StoreEndpoint> known, LongPredicate isSelf) {
         boolean hasServices = !config.discovery().services().isEmpty();
         ClientOptions options =
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
@@ -80,7 +80,7 @@ record ClientRole(
         return Future.any(connection.endpoints().stream().map(this::reach).toList());
     }
 
-    private Future<?> reach(Endpoint endpoint) {
+    private Future<?> reach(StoreEndpoint endpoint) {
         return connection
                 .unchecked(endpoint)
                 .unary(EtcdMethod.STATUS, new byte[0], CallContext.internal(false, STATUS_TIMEOUT_MS))

@@ -1,74 +1,74 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.http.LookupShortcut;
-import dev.rollcall.agent.api.http.MemberList;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.api.http.request.VoterClient;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.consul.NodeChecks;
-import dev.rollcall.agent.consul.http.AgentInfo;
-import dev.rollcall.agent.consul.http.ConsulRoutes;
-import dev.rollcall.agent.consul.http.common.BlockingQueries;
-import dev.rollcall.agent.consul.http.kv.KvRoutes;
+import dev.rollcall.agent.adapters.consul.NodeChecks;
+import dev.rollcall.agent.adapters.consul.http.AgentInfo;
+import dev.rollcall.agent.adapters.consul.http.ConsulRoutes;
+import dev.rollcall.agent.adapters.consul.http.kv.KvRoutes;
+import dev.rollcall.agent.adapters.consul.http.request.BlockingQueries;
+import dev.rollcall.agent.adapters.dns.DnsAccess;
+import dev.rollcall.agent.adapters.dns.DnsServer;
+import dev.rollcall.agent.adapters.dns.JsonLookup;
+import dev.rollcall.agent.adapters.eureka.EurekaRoutes;
+import dev.rollcall.agent.adapters.http.discovery.AgentView;
+import dev.rollcall.agent.adapters.http.discovery.DiscoveryRoutes;
+import dev.rollcall.agent.adapters.http.discovery.ForecastRoutes;
+import dev.rollcall.agent.adapters.http.discovery.SiteRoutes;
+import dev.rollcall.agent.adapters.http.history.HistoryRoutes;
+import dev.rollcall.agent.adapters.http.operator.MemberList;
+import dev.rollcall.agent.adapters.xds.XdsService;
 import dev.rollcall.agent.discovery.access.AccessPolicy;
 import dev.rollcall.agent.discovery.access.AgentUsers;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.RegistryCapacity;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.discovery.keyvalue.VoterQueue;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.agent.dns.DnsAccess;
-import dev.rollcall.agent.dns.DnsServer;
-import dev.rollcall.agent.dns.JsonLookup;
-import dev.rollcall.agent.eureka.EurekaRoutes;
-import dev.rollcall.agent.grpc.CallHandler;
-import dev.rollcall.agent.grpc.ServiceRegistry;
-import dev.rollcall.agent.http.discovery.AgentView;
-import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
-import dev.rollcall.agent.http.discovery.ForecastRoutes;
-import dev.rollcall.agent.http.discovery.SiteRoutes;
-import dev.rollcall.agent.http.history.HistoryRoutes;
-import dev.rollcall.agent.join.ContainerNat;
-import dev.rollcall.agent.join.ListOwner;
-import dev.rollcall.agent.join.LocalBridges;
-import dev.rollcall.agent.join.SavedAuthentication;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.agent.keyvalue.VoterQueue;
-import dev.rollcall.agent.xds.XdsService;
-import dev.rollcall.common.heap.HeapPool;
-import dev.rollcall.common.heap.HeapPool.Part;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.check.ProbeProblems;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.history.History;
-import dev.rollcall.registry.local.Handover;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalModes;
-import dev.rollcall.registry.local.LocalNode;
-import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.local.LocalServicesOptions;
-import dev.rollcall.registry.local.Reconfiguration;
-import dev.rollcall.registry.mirror.CatchUp;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.ConfiguredRole;
+import dev.rollcall.agent.server.join.ContainerNat;
+import dev.rollcall.agent.server.join.ListOwner;
+import dev.rollcall.agent.server.join.LocalBridges;
+import dev.rollcall.agent.server.join.SavedAuthentication;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.http.LookupShortcut;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.server.CallHandler;
+import dev.rollcall.agent.transport.server.ServiceRegistry;
+import dev.rollcall.registry.core.Registry;
+import dev.rollcall.registry.core.agents.NodeList;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.checks.ProbeProblems;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.history.History;
+import dev.rollcall.registry.core.register.Handover;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalModes;
+import dev.rollcall.registry.core.register.LocalNode;
+import dev.rollcall.registry.core.register.LocalServices;
+import dev.rollcall.registry.core.register.LocalServicesOptions;
+import dev.rollcall.registry.core.register.ReloadResult;
+import dev.rollcall.registry.core.store.HostLookup;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.mirror.CatchUp;
+import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.OnDemand;
+import dev.rollcall.registry.core.table.Protection;
+import dev.rollcall.registry.core.table.SavedLists;
+import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.port.HostLookup;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.OnDemand;
-import dev.rollcall.registry.table.Protection;
-import dev.rollcall.registry.table.SavedLists;
-import dev.rollcall.registry.table.TableStatus;
+import dev.rollcall.registry.platform.heap.HeapPool;
+import dev.rollcall.registry.platform.heap.HeapPool.Part;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
@@ -86,7 +86,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Service discovery of the agent: the registry on top of the backend, and its HTTP, Consul, Eureka, DNS and xDS interfaces. */
-final class Discovery {
+public final class Discovery {
     private static final Logger log = LoggerFactory.getLogger(Discovery.class);
     private static final String SAVED_SERVICES = "services.json";
     private static final String USED_SERVICES = "used-services";
@@ -125,7 +125,7 @@ final class Discovery {
     private volatile String hostAddress = "127.0.0.1";
 
     /** @param ownAddresses {@link #ownAddresses} when the agent was started */
-    Discovery(
+    public Discovery(
             Vertx vertx,
             AgentConfig config,
             Metrics metrics,
@@ -342,7 +342,7 @@ final class Discovery {
                 .toList();
     }
 
-    Registry registry() {
+    public Registry registry() {
         return registry;
     }
 
@@ -411,7 +411,7 @@ final class Discovery {
         return running;
     }
 
-    void start() {
+    public void start() {
         registry.start();
         if (savedLists != null) {
             savedLists.start();
@@ -424,7 +424,7 @@ final class Discovery {
         }
     }
 
-    Future<Reconfiguration> reconfigure(ServiceSource.Configured next) {
+    Future<ReloadResult> reconfigure(ServiceSource.Configured next) {
         return operations.registrar().reconfigure(configured.node(), next).onSuccess(done -> {
             configured = next;
             ownAddresses.addAll(ownAddresses(next.services()));
@@ -443,7 +443,7 @@ final class Discovery {
                 .transform(done -> stopSavingLists());
     }
 
-    Future<Void> stopSavingLists() {
+    public Future<Void> stopSavingLists() {
         return savedLists == null ? Future.succeededFuture() : savedLists.stop();
     }
 

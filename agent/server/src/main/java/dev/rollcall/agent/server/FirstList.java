@@ -1,7 +1,7 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.registry.table.TableStatus;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,20 +1,20 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.base.CommandHelp;
-import dev.rollcall.agent.base.CommandRunner;
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.LogFormat;
-import dev.rollcall.agent.config.LogLevel;
-import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.config.flags.FlagHelp;
-import dev.rollcall.agent.config.flags.Variables;
-import dev.rollcall.agent.log.Logging;
-import dev.rollcall.agent.runtime.NativeLibraries;
-import dev.rollcall.agent.runtime.UndecodedText;
-import dev.rollcall.agent.snapshot.SnapshotFiles;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.LogFormat;
+import dev.rollcall.agent.server.config.LogLevel;
+import dev.rollcall.agent.server.config.flags.ConfigLoader;
+import dev.rollcall.agent.server.config.flags.FlagHelp;
+import dev.rollcall.agent.server.config.flags.Variables;
+import dev.rollcall.agent.server.log.Logging;
+import dev.rollcall.agent.server.runtime.NativeLibraries;
+import dev.rollcall.agent.server.runtime.UndecodedText;
+import dev.rollcall.agent.server.snapshot.SnapshotFiles;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.platform.process.CommandEntry;
+import dev.rollcall.registry.platform.process.CommandHelp;
+import dev.rollcall.registry.platform.process.Version;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -154,8 +154,7 @@ public final class Main {
         if (SnapshotFiles.handles(args)) {
             return SnapshotFiles.run(args, out, err);
         }
-        CommandRunner runner =
-                ServiceLoader.load(CommandRunner.class).findFirst().orElse(null);
+        CommandEntry runner = ServiceLoader.load(CommandEntry.class).findFirst().orElse(null);
         if (runner == null && args.get(0).equals("help")) {
             return agentHelp();
         }

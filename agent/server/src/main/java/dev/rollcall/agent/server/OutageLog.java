@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import java.util.ArrayList;
 import java.util.List;

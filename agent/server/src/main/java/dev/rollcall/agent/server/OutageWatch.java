@@ -1,9 +1,9 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.base.net.LostNetwork;
-import dev.rollcall.registry.mirror.NotAdmittedException;
-import dev.rollcall.registry.table.TableStatus;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.net.LostNetwork;
+import dev.rollcall.registry.core.store.mirror.NotAdmittedException;
+import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Vertx;

@@ -1,17 +1,17 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.consul.http.kv.KvRoutes;
+import dev.rollcall.agent.adapters.consul.http.kv.KvRoutes;
 import dev.rollcall.agent.discovery.access.AgentUsers;
 import dev.rollcall.agent.discovery.access.AuthenticationState;
 import dev.rollcall.agent.discovery.access.EitherUser;
 import dev.rollcall.agent.discovery.access.TokenBackend;
 import dev.rollcall.agent.discovery.access.UnaryInterceptor;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import java.util.List;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
-import dev.rollcall.agent.api.http.StatusProbe;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
+import dev.rollcall.agent.adapters.http.operator.StatusProbe;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 
 /** Requests the status of members over persistent connections. */
-final class StatusProbes implements StatusProbe {
+public final class StatusProbes implements StatusProbe {
     /** Bounds the number of clients if the members' URLs keep changing. */
     static final int MAX_CLIENTS = 64;
 
@@ -26,10 +26,10 @@ final class StatusProbes implements StatusProbe {
     private final Vertx vertx;
     private final ClientOptions options;
     private final UnaryOperator<Backend> asAgent;
-    private final Map<Endpoint, Client> clients = new ConcurrentHashMap<>();
+    private final Map<StoreEndpoint, Client> clients = new ConcurrentHashMap<>();
 
     /** @param asAgent adds the credentials of this agent to a connection */
-    StatusProbes(Vertx vertx, ClientOptions options, UnaryOperator<Backend> asAgent) {
+    public StatusProbes(Vertx vertx, ClientOptions options, UnaryOperator<Backend> asAgent) {
         this.vertx = vertx;
         this.options = options;
         this.asAgent = asAgent;
@@ -37,9 +37,9 @@ final class StatusProbes implements StatusProbe {
 
     @Override
     public Future<byte[]> status(String clientUrl, long timeoutMs) {
-        Endpoint endpoint;
+        StoreEndpoint endpoint;
         try {
-            endpoint = Endpoint.parse(clientUrl);
+            endpoint = StoreEndpoint.parse(clientUrl);
         } catch (IllegalArgumentException e) {
             return Future.failedFuture(e);
         }
@@ -55,7 +55,7 @@ final class StatusProbes implements StatusProbe {
                 .unary(EtcdMethod.STATUS, new byte[0], CallContext.internal(false, timeoutMs));
     }
 
-    private Client connect(Endpoint endpoint) {
+    private Client connect(StoreEndpoint endpoint) {
         EndpointClient connection = new EndpointClient(vertx, endpoint, options);
         return new Client(connection, asAgent.apply(connection));
     }

@@ -1,10 +1,11 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -12,16 +13,17 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.fixture.MainClassesOnly;
-import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.table.AllServices;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.TableSnapshot;
+import dev.rollcall.client.fixture.MainClassesOnly;
+import dev.rollcall.registry.core.Registry;
+import dev.rollcall.registry.core.register.LocalServices;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.TableSnapshot;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -34,7 +36,7 @@ class AgentRulesTest {
 
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =
-            slices().matching("dev.rollcall.agent.(**)").should().beFreeOfCycles();
+            slices().matching("dev.rollcall.(**)").should().beFreeOfCycles();
 
     @ArchTest
     static void packagesHaveAboutTwentyClassesAtMost(JavaClasses all) {
@@ -44,9 +46,9 @@ class AgentRulesTest {
                         .orElseThrow()
                         .getUri()
                         .toString()
-                        .matches(".*/agent/(server|member|api|discovery|http|consul|eureka|dns|xds)/target/.*"))
+                        .matches(".*/agent/(server|store|discovery|adapters/\\w+)/target/.*"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        assertTrue(sizes.containsKey("dev.rollcall.agent"));
+        assertTrue(sizes.containsKey(AGENT + "server"));
         sizes.forEach((name, size) -> assertTrue(size <= 21, name + " has " + size + " classes: split it"));
     }
 
@@ -59,10 +61,10 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule ONLY_MAIN_CLASSES_USE_THE_ROOT_PACKAGE = noClasses()
             .that()
-            .resideInAPackage(AGENT + "*..")
+            .resideInAPackage(AGENT + "server.*..")
             .should()
             .dependOnClassesThat()
-            .resideInAPackage("dev.rollcall.agent");
+            .resideInAPackage(AGENT + "server");
 
     @ArchTest
     static final ArchRule SQL_STAYS_IN_ONE_PACKAGE = noClasses()
@@ -75,32 +77,25 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule MEMBER_DOES_NOT_DEPEND_ON_APIS = noClasses()
             .that()
-            .resideInAPackage(AGENT + "member..")
+            .resideInAPackage(AGENT + "store..")
             .and()
-            .resideOutsideOfPackage(AGENT + "member.etcd..")
+            .resideOutsideOfPackage(AGENT + "store.etcd..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(
-                    AGENT + "grpc..",
-                    AGENT + "client..",
-                    AGENT + "member.etcd..",
-                    AGENT + "api..",
-                    AGENT + "http..",
-                    AGENT + "dns..",
-                    AGENT + "discovery.catalog..");
+            .resideInAnyPackage(AGENT + "transport.server..", AGENT + "transport.http..", AGENT + "store.etcd..");
 
     @ArchTest
     static final ArchRule ETCD_SERVICES_USE_THE_INTERFACES_OF_A_MEMBER = noClasses()
             .that()
-            .resideInAPackage(AGENT + "member.etcd..")
+            .resideInAPackage(AGENT + "store.etcd..")
             .should()
-            .dependOnClassesThat(resideInAPackage(AGENT + "member..")
-                    .and(not(resideInAPackage(AGENT + "member.api..").or(resideInAPackage(AGENT + "member.etcd..")))));
+            .dependOnClassesThat(resideInAPackage(AGENT + "store..")
+                    .and(not(resideInAPackage(AGENT + "store.port..").or(resideInAPackage(AGENT + "store.etcd..")))));
 
     @ArchTest
     static final ArchRule SIMULATED_CLASSES_USE_THE_RUNTIME = noClasses()
             .that()
-            .haveNameMatching(".*[.]agent[.]member[.](consensus|lease|apply[.]ApplyLoop|etcd[.](?!auth)).*")
+            .haveNameMatching(".*[.]agent[.]store[.](consensus|lease|apply[.]ApplyLoop|etcd[.](?!auth|grpc|json)).*")
             .should()
             .callMethod(System.class, "nanoTime")
             .orShould()
@@ -109,26 +104,28 @@ class AgentRulesTest {
                     "io[.]vertx[.]core[.](Vertx|Context)|java[.].*[.](Thread|Executors|LockSupport|IdentityHashMap|\\w*Random)")
             .because("a seed of the simulator has to repeat exactly: use MemberRuntime");
 
+    /** The client is below all other modules only so that its syntax and its balancing exist once. */
     @ArchTest
-    static final ArchRule DISCOVERY_DOES_NOT_DEPEND_ON_THE_STORE = noClasses()
+    static final ArchRule ONLY_COMMANDS_ARE_CLIENTS = noClasses()
             .that()
-            .resideInAnyPackage(
-                    AGENT + "http.discovery..",
-                    AGENT + "http.history..",
-                    AGENT + "consul.http..",
-                    AGENT + "eureka..",
-                    AGENT + "dns..",
-                    AGENT + "xds..",
-                    AGENT + "discovery.catalog..",
-                    AGENT + "keyvalue..")
+            .resideOutsideOfPackages("dev.rollcall.client..", AGENT + "cli..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(
-                    AGENT + "member..",
-                    "dev.rollcall.storage.apply..",
-                    "dev.rollcall.storage.mvcc..",
-                    "dev.rollcall.storage.sqlite..",
-                    "dev.rollcall.raft..");
+            .resideInAnyPackage("dev.rollcall.client", "dev.rollcall.client.wire..");
+
+    /** The public names of the client are fixed, and one adapter may repeat a name of another for the same role. */
+    @ArchTest
+    static void aNameMeansOneThing(JavaClasses all) {
+        Map<String, List<String>> repeated = all.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .filter(type -> !type.getPackageName().matches("dev[.]rollcall[.](client|storage[.]api)"))
+                .collect(Collectors.groupingBy(
+                        JavaClass::getSimpleName, Collectors.mapping(JavaClass::getPackageName, Collectors.toList())));
+        repeated.values()
+                .removeIf(packages ->
+                        packages.size() == 1 || packages.stream().allMatch(name -> name.contains(".adapters.")));
+        assertEquals(Map.of(), repeated);
+    }
 
     @ArchTest
     static final ArchRule DISCOVERY_KNOWS_NO_HTTP_SERVER = noClasses()
@@ -137,7 +134,7 @@ class AgentRulesTest {
                     AGENT + "discovery.access..",
                     AGENT + "discovery.catalog..",
                     AGENT + "discovery.definition..",
-                    AGENT + "keyvalue..",
+                    AGENT + "discovery.keyvalue..",
                     AGENT + "discovery.registration..")
             .should()
             .dependOnClassesThat()
@@ -149,7 +146,7 @@ class AgentRulesTest {
             .that()
             .resideInAPackage(AGENT + ".")
             .and()
-            .resideOutsideOfPackage(AGENT + "grpc..")
+            .resideOutsideOfPackage(AGENT + "transport.server..")
             .should()
             .callMethod(RoutingContext.class, "addEndHandler", Handler.class)
             .orShould()
@@ -186,7 +183,7 @@ class AgentRulesTest {
             .resideInAnyPackage(
                     AGENT + "discovery.catalog.filter..",
                     "dev.rollcall.registry.model..",
-                    "dev.rollcall.common.text..",
+                    "dev.rollcall.client.syntax..",
                     "com.google.re2j..",
                     "java.lang..",
                     "java.util..",
@@ -195,13 +192,7 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule ONLY_THE_CATALOG_KNOWS_ALL_SERVICES = noClasses()
             .that()
-            .resideInAnyPackage(
-                    AGENT + "http..",
-                    AGENT + "dns..",
-                    AGENT + "consul..",
-                    AGENT + "api..",
-                    AGENT + "xds..",
-                    AGENT + "eureka..")
+            .resideInAPackage(AGENT + "adapters..")
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(TableSnapshot.class, AllServices.class);
@@ -220,19 +211,22 @@ class AgentRulesTest {
     @ArchTest
     static final ArchRule KEYS_AND_SESSIONS_KNOW_NO_HTTP = noClasses()
             .that()
-            .resideInAnyPackage(AGENT + "consul", AGENT + "consul.txn")
+            .resideInAnyPackage(AGENT + "adapters.consul", AGENT + "adapters.consul.txn")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(
-                    AGENT + "api.http..", AGENT + "consul.http..", "io.vertx.core.http..", "io.vertx.ext.web..");
+                    AGENT + "transport.http..",
+                    AGENT + "adapters.consul.http..",
+                    "io.vertx.core.http..",
+                    "io.vertx.ext.web..");
 
     @ArchTest
     static final ArchRule GRPC_KNOWS_NO_ETCD = noClasses()
             .that()
-            .resideInAPackage(AGENT + "grpc..")
+            .resideInAPackage(AGENT + "transport.server..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(AGENT + "call..", "dev.rollcall.storage..");
+            .resideInAnyPackage(AGENT + "transport.call..");
 
     /** The client cannot use a class of the agent. */
     @ArchTest

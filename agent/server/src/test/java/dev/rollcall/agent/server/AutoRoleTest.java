@@ -1,10 +1,10 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.server.config.flags.ConfigLoader;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ class AutoRoleTest {
     private static List<String> others(String join, String listen, Path directory) throws ConfigException {
         String[] flags = {"--role=auto", "--join=" + join, "--listen-client-urls=" + listen, "--data-dir=" + directory};
         return AutoRole.others(ConfigLoader.load(flags, Map.of())).stream()
-                .map(Endpoint::toString)
+                .map(StoreEndpoint::toString)
                 .toList();
     }
 

@@ -1,20 +1,20 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.check.HealthChecks;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.checks.CheckView;
+import dev.rollcall.registry.core.checks.HealthChecks;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.grpc.Grpc;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.MethodDescriptor;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 /** gRPC health checks of a grpc-java server. */
 class GrpcCheckTest {
     private static final File CERTIFICATE = Path.of(
-                    "..", "..", "registry", "endpoints", "src", "test", "resources", "tls", "valid.pem")
+                    "..", "..", "registry", "core", "src", "test", "resources", "tls", "valid.pem")
             .toFile();
 
     private final Vertx vertx = Vertx.vertx();

@@ -1,11 +1,11 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.config.flags.Flag;
+import dev.rollcall.agent.server.config.flags.Flag;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,20 +22,19 @@ class MetricsManualTest {
     void listsAllMetrics() throws IOException {
         Set<String> inCode = new TreeSet<>();
         for (String module : Set.of(
-                "base",
-                "grpc",
-                "etcd-client",
-                "member",
-                "api",
-                "discovery",
-                "http",
-                "consul",
-                "dns",
-                "eureka",
-                "xds",
-                "kubernetes",
-                "server")) {
-            try (Stream<Path> files = Files.walk(ROOT.resolve("agent/" + module + "/src/main/java"))) {
+                "agent/transport",
+                "agent/store-client",
+                "agent/store",
+                "agent/discovery",
+                "agent/adapters/http",
+                "agent/adapters/consul",
+                "agent/adapters/dns",
+                "agent/adapters/eureka",
+                "agent/adapters/xds",
+                "agent/adapters/kubernetes",
+                "agent/server",
+                "registry/platform")) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(module + "/src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     inCode.addAll(names(file));
                 }

@@ -1,13 +1,13 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.rpc.ApiFixture;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
+import dev.rollcall.agent.store.etcd.grpc.ApiFixture;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

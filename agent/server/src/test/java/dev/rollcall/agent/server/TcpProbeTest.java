@@ -1,16 +1,16 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.Probe;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.Probe;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import java.io.IOException;

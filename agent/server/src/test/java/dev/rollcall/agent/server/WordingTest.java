@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,9 +1,10 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Cancellation;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Cancellation;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import io.vertx.core.http.HttpClientOptions;
 import org.jspecify.annotations.Nullable;
 
@@ -108,7 +109,7 @@ public record ClientOptions(
     }
 
     /** Makes an HTTP client use TLS if the URL of its endpoint is https. */
-    void encrypt(Endpoint endpoint, HttpClientOptions http) {
+    void encrypt(StoreEndpoint endpoint, HttpClientOptions http) {
         if (endpoint.tls()) {
             http.setSsl(true);
             if (tls != null) {

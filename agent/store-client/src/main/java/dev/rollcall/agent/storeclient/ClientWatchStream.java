@@ -1,17 +1,17 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpConnection;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds back the calls to one endpoint until its connection has passed an {@link Admission}. Thread-safe. */
+/** Holds back the calls to one endpoint until its connection has passed an {@link ConnectionAdmission}. Thread-safe. */
 final class ConnectionGate {
     private final Supplier<Future<Void>> check;
     private @Nullable HttpConnection checked;

@@ -1,16 +1,17 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.store.RunningTimeTimer;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.loop.RunningTimeTimer;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -50,7 +51,7 @@ public final class EndpointClient implements Backend {
     final ClientOptions options;
     final ReceiveMemory memory;
     final RoundTrip roundTrip = new RoundTrip(System::nanoTime);
-    private final Endpoint endpoint;
+    private final StoreEndpoint endpoint;
     private final EndpointConnector connector;
     private final LongConsumer onAwait;
     private final AtomicInteger pendingCalls = new AtomicInteger();
@@ -65,7 +66,7 @@ public final class EndpointClient implements Backend {
     private int cancellations;
 
     /** Creates a client that connects on its first call. */
-    public EndpointClient(Vertx vertx, Endpoint endpoint, ClientOptions options) {
+    public EndpointClient(Vertx vertx, StoreEndpoint endpoint, ClientOptions options) {
         this(
                 vertx,
                 endpoint,
@@ -78,7 +79,8 @@ public final class EndpointClient implements Backend {
      * @param memory for the responses of all endpoints
      * @param onAwait receives {@link #msUntilSilent} when a response becomes due
      */
-    EndpointClient(Vertx vertx, Endpoint endpoint, ClientOptions options, ReceiveMemory memory, LongConsumer onAwait) {
+    EndpointClient(
+            Vertx vertx, StoreEndpoint endpoint, ClientOptions options, ReceiveMemory memory, LongConsumer onAwait) {
         this.onAwait = onAwait;
         this.vertx = vertx;
         this.endpoint = endpoint;
@@ -89,7 +91,7 @@ public final class EndpointClient implements Backend {
     }
 
     /** The endpoint of this client. */
-    public Endpoint endpoint() {
+    public StoreEndpoint endpoint() {
         return endpoint;
     }
 
@@ -177,7 +179,7 @@ public final class EndpointClient implements Backend {
         return connector.close();
     }
 
-    void admitBy(Admission admission) {
+    void admitBy(ConnectionAdmission admission) {
         gate = new ConnectionGate(() -> admission.check(endpoint, unchecked()));
     }
 

@@ -1,8 +1,9 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.common.store.ConnectionRace;
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.loop.ConnectionRace;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -46,7 +47,7 @@ final class EndpointConnector {
     private record Connection(HttpClientAgent client, GrpcClient grpc, SocketAddress address, HttpConnection http) {}
 
     private final Vertx vertx;
-    private final Endpoint endpoint;
+    private final StoreEndpoint endpoint;
     private final ClientOptions options;
     /** Has the host name, which becomes the authority of requests. */
     private final SocketAddress server;
@@ -61,7 +62,7 @@ final class EndpointConnector {
     private volatile boolean closed;
 
     /** @param windowBytes flow-control window of each stream */
-    EndpointConnector(Vertx vertx, Endpoint endpoint, ClientOptions options, int windowBytes) {
+    EndpointConnector(Vertx vertx, StoreEndpoint endpoint, ClientOptions options, int windowBytes) {
         this.vertx = vertx;
         this.endpoint = endpoint;
         this.options = options;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,7 +1,8 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.storage.api.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -144,7 +145,7 @@ final class EndpointSet {
     }
 
     /** Makes an endpoint the preferred one, if it is in this set. */
-    synchronized void prefer(Endpoint endpoint) {
+    synchronized void prefer(StoreEndpoint endpoint) {
         for (int i = 0; i < nodes.size(); i++) {
             if (nodes.get(i).client.endpoint().equals(endpoint)) {
                 current = i;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseGrantRequest;

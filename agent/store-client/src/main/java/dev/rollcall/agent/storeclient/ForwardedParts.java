@@ -1,6 +1,6 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.call.ResponseParts;
+import dev.rollcall.agent.transport.call.ResponseParts;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

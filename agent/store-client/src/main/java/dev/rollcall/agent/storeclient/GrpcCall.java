@@ -1,7 +1,7 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;

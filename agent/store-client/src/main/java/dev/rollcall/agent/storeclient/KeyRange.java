@@ -1,4 +1,4 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.RangeRequest;

@@ -1,5 +1,6 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientAgent;
@@ -26,7 +27,7 @@ final class MemberDataAge {
      *
      * @param address the address of the endpoint that is in use, because its host may have several
      */
-    static Future<Long> query(Vertx vertx, Endpoint endpoint, SocketAddress address, ClientOptions options) {
+    static Future<Long> query(Vertx vertx, StoreEndpoint endpoint, SocketAddress address, ClientOptions options) {
         HttpClientOptions http = new HttpClientOptions().setConnectTimeout(TIMEOUT_MS);
         options.encrypt(endpoint, http);
         HttpClientAgent client = vertx.createHttpClient(http);
@@ -43,7 +44,7 @@ final class MemberDataAge {
                 .eventually(client::close);
     }
 
-    private static Future<Long> read(Endpoint endpoint, HttpClientResponse response) {
+    private static Future<Long> read(StoreEndpoint endpoint, HttpClientResponse response) {
         @Nullable String age = response.getHeader("Age");
         if (response.statusCode() == 200 && age != null && age.matches("\\d{1,12}")) {
             return Future.succeededFuture(TimeUnit.SECONDS.toMillis(Long.parseLong(age) + 1));

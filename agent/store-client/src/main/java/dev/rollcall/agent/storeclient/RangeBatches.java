@@ -1,9 +1,9 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RequestOp;

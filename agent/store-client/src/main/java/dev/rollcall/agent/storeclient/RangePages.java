@@ -1,11 +1,11 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;

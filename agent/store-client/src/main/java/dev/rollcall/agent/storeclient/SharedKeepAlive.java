@@ -1,16 +1,16 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveResponse;
 import io.vertx.core.Future;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.RunningTimeTimer;
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.RunningTimeTimer;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 
 /**
  * Runs an action when an endpoint has sent nothing at all for a time. A pause of this process does not count, because it could not

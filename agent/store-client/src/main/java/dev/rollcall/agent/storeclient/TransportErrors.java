@@ -1,8 +1,8 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.vertx.core.MultiMap;

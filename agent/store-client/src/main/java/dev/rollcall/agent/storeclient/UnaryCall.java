@@ -1,10 +1,10 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.PartsReceiver;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.PartsReceiver;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Objects;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 /** A call that certainly had no effect, so that even a write can be retried at another endpoint. */
 final class UnsentException extends RuntimeException {

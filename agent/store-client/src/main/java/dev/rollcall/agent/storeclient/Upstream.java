@@ -1,15 +1,16 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -52,8 +53,8 @@ public final class Upstream implements Backend {
     private final long heapBytes;
     private final AtomicLong pendingBytes = new AtomicLong();
     private final ReceiveMemory memory;
-    private final Set<Endpoint> given;
-    private final Map<Endpoint, EndpointClient> clients = new ConcurrentHashMap<>();
+    private final Set<StoreEndpoint> given;
+    private final Map<StoreEndpoint, EndpointClient> clients = new ConcurrentHashMap<>();
     private final EndpointSet set;
     private final EndpointProbes probes;
     private final Set<Attempts> reads = ConcurrentHashMap.newKeySet();
@@ -65,7 +66,7 @@ public final class Upstream implements Backend {
     /** The client that this one was forked from; null from the first call on. */
     private volatile @Nullable Upstream origin;
 
-    private @Nullable Admission admission;
+    private @Nullable ConnectionAdmission admission;
     private volatile boolean patient;
 
     /** A watch of this process. Its owner reopens it at the next revision when it ends. */
@@ -77,7 +78,7 @@ public final class Upstream implements Backend {
      * @param endpoints endpoints of the cluster; the first one to use is chosen at random, to balance clients
      * @param random source of that choice and of the retry jitter
      */
-    public Upstream(Vertx vertx, List<Endpoint> endpoints, ClientOptions options, Random random) {
+    public Upstream(Vertx vertx, List<StoreEndpoint> endpoints, ClientOptions options, Random random) {
         this(vertx, endpoints, options, random, HeapShares.ofThisProcess().heapBytes());
     }
 
@@ -85,13 +86,13 @@ public final class Upstream implements Backend {
      * @param heapBytes memory of the process. The requests in open unary calls of other processes may use an eighth of it;
      *     a larger one is sent if it is the only one
      */
-    Upstream(Vertx vertx, List<Endpoint> endpoints, ClientOptions options, Random random, long heapBytes) {
+    Upstream(Vertx vertx, List<StoreEndpoint> endpoints, ClientOptions options, Random random, long heapBytes) {
         this(vertx, endpoints, options, random, heapBytes, null);
     }
 
     private Upstream(
             Vertx vertx,
-            Collection<Endpoint> endpoints,
+            Collection<StoreEndpoint> endpoints,
             ClientOptions options,
             Random random,
             long heapBytes,
@@ -109,7 +110,7 @@ public final class Upstream implements Backend {
         this.isFork = origin != null;
         Context context = vertx.getOrCreateContext();
         this.ticker = origin == null ? new ProbeTimer(context, this::probeEndpoints) : origin.ticker;
-        List<Endpoint> order = new ArrayList<>(given);
+        List<StoreEndpoint> order = new ArrayList<>(given);
         order.sort((a, b) -> a.toString().compareTo(b.toString()));
         Collections.shuffle(order, random);
         this.set = new EndpointSet(random);
@@ -136,7 +137,7 @@ public final class Upstream implements Backend {
     }
 
     /** Makes each new connection pass a check before it is used. Call it before {@link #fork} and the first call. */
-    public synchronized void admitBy(Admission check) {
+    public synchronized void admitBy(ConnectionAdmission check) {
         admission = check;
         clients.values().forEach(client -> client.admitBy(check));
     }
@@ -153,7 +154,7 @@ public final class Upstream implements Backend {
     }
 
     /** Closes the admitted connections to an endpoint, also those of forks. */
-    public void checkAgain(Endpoint endpoint) {
+    public void checkAgain(StoreEndpoint endpoint) {
         EndpointClient client = clients.get(endpoint);
         if (client != null) {
             client.checkAgain();
@@ -162,12 +163,12 @@ public final class Upstream implements Backend {
     }
 
     /** Like {@link #to}, but unary calls need no admission. */
-    public Backend unchecked(Endpoint endpoint) {
+    public Backend unchecked(StoreEndpoint endpoint) {
         return client(endpoint).unchecked();
     }
 
     /** Closes the connection to an endpoint if it is neither preferred nor in use. */
-    public void release(Endpoint endpoint) {
+    public void release(StoreEndpoint endpoint) {
         EndpointClient client = clients.get(endpoint);
         if (client != null && client != set.current() && !client.isBusy()) {
             client.disconnect();
@@ -188,27 +189,27 @@ public final class Upstream implements Backend {
      *
      * @param members client addresses of all members; ignored if there are none
      */
-    public synchronized void setMembers(Collection<Endpoint> members) {
+    public synchronized void setMembers(Collection<StoreEndpoint> members) {
         if (set.isClosed() || members.isEmpty()) {
             return;
         }
         forks.forEach(fork -> fork.setMembers(members));
         for (EndpointClient client : List.copyOf(clients.values())) {
-            Endpoint endpoint = client.endpoint();
+            StoreEndpoint endpoint = client.endpoint();
             if (!given.contains(endpoint) && members.stream().noneMatch(endpoint::isSameAs) && !client.isBusy()) {
                 set.remove(client);
                 clients.remove(endpoint);
                 client.close();
             }
         }
-        for (Endpoint member : members) {
+        for (StoreEndpoint member : members) {
             if (clients.size() < MAX_ENDPOINTS && clients.keySet().stream().noneMatch(member::isSameAs)) {
                 add(member);
             }
         }
     }
 
-    private void add(Endpoint endpoint) {
+    private void add(StoreEndpoint endpoint) {
         EndpointClient client = new EndpointClient(vertx, endpoint, options, memory, ticker::checkWithin);
         if (admission != null) {
             client.admitBy(admission);
@@ -217,7 +218,7 @@ public final class Upstream implements Backend {
         set.add(client);
     }
 
-    private EndpointClient client(Endpoint endpoint) {
+    private EndpointClient client(StoreEndpoint endpoint) {
         EndpointClient client = clients.get(endpoint);
         if (client == null) {
             throw new IllegalArgumentException("not an endpoint of this cluster: " + endpoint);
@@ -226,7 +227,7 @@ public final class Upstream implements Backend {
     }
 
     /** The preferred endpoint. */
-    public Endpoint currentEndpoint() {
+    public StoreEndpoint currentEndpoint() {
         return set.current().endpoint();
     }
 
@@ -250,7 +251,7 @@ public final class Upstream implements Backend {
     }
 
     /** All known endpoints. */
-    public List<Endpoint> endpoints() {
+    public List<StoreEndpoint> endpoints() {
         return List.copyOf(clients.keySet());
     }
 
@@ -259,12 +260,12 @@ public final class Upstream implements Backend {
      *
      * @throws IllegalArgumentException if it is not one of {@link #endpoints}
      */
-    public Backend to(Endpoint endpoint) {
+    public Backend to(StoreEndpoint endpoint) {
         return client(endpoint);
     }
 
     /** Whether a program accepted the last connection to an endpoint, but did not speak HTTP/2. */
-    public boolean failedHandshake(Endpoint endpoint) {
+    public boolean failedHandshake(StoreEndpoint endpoint) {
         return client(endpoint).failedHandshake();
     }
 

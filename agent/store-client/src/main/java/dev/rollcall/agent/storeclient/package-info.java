@@ -1,5 +1,5 @@
-/** An etcd v3 client with failover. Start with {@link dev.rollcall.agent.client.EtcdClient}. */
+/** An etcd v3 client with failover. Start with {@link dev.rollcall.agent.storeclient.EtcdClient}. */
 @NullMarked
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import org.jspecify.annotations.NullMarked;

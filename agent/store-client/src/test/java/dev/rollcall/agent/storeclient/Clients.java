@@ -1,5 +1,6 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.vertx.core.Vertx;
 import java.util.Random;
 
@@ -8,7 +9,7 @@ public final class Clients {
     private Clients() {}
 
     public static Upstream upstream(Vertx vertx, String endpoint) {
-        return new Upstream(vertx, Endpoint.parseList(endpoint), ClientOptions.DEFAULT, new Random());
+        return new Upstream(vertx, StoreEndpoint.parseList(endpoint), ClientOptions.DEFAULT, new Random());
     }
 
     /** Returns a client whose connection ends with its Vert.x instance. */

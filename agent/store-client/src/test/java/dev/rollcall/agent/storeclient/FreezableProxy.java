@@ -1,6 +1,7 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.api.rpc.ServerFixture;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetSocket;
@@ -11,11 +12,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class FreezableProxy {
     private final NetClient client;
     private final NetServer server;
-    private final Endpoint target;
+    private final StoreEndpoint target;
     private final List<NetSocket> sockets = new CopyOnWriteArrayList<>();
     private volatile boolean frozen;
 
-    FreezableProxy(ServerFixture fixture, Endpoint target) {
+    FreezableProxy(ServerFixture fixture, StoreEndpoint target) {
         this.target = target;
         this.client = fixture.vertx().createNetClient();
         this.server = ServerFixture.await(
@@ -23,8 +24,8 @@ final class FreezableProxy {
         fixture.closeLater(server::close);
     }
 
-    Endpoint endpoint() {
-        return new Endpoint("127.0.0.1", server.actualPort());
+    StoreEndpoint endpoint() {
+        return new StoreEndpoint("127.0.0.1", server.actualPort());
     }
 
     /** Stops forwarding. New connections are accepted, and all stay open. */

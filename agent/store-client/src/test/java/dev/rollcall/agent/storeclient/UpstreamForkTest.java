@@ -1,13 +1,14 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -26,11 +27,11 @@ class UpstreamForkTest {
     /** A cluster has thousands of agents, and most of them have no etcd clients. */
     @Test
     void connectsOnItsFirstCallToTheEndpointOfItsOrigin() {
-        Endpoint unreachable = new Endpoint("127.0.0.1", 1);
+        StoreEndpoint unreachable = new StoreEndpoint("127.0.0.1", 1);
         Upstream origin = new Upstream(server.vertx(), List.of(unreachable), EAGER_PROBES, new Random(1));
         server.closeLater(origin::close);
         Upstream fork = (Upstream) origin.fork();
-        Endpoint member = ServerFixture.endpoint(server.serve(new MemoryBackend()));
+        StoreEndpoint member = ServerFixture.endpoint(server.serve(new MemoryBackend()));
         origin.setMembers(List.of(member));
         server.until("health checks have connected the origin", () -> origin.localAddress() != null);
         assertEquals(unreachable, fork.currentEndpoint(), "the fork has sent no health check");

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,19 +8,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.api.rpc.MemoryStore;
-import dev.rollcall.agent.api.rpc.RecordedResponses;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.MemoryStore;
+import dev.rollcall.agent.storeclient.fixture.RecordedResponses;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -29,6 +29,7 @@ import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;
@@ -95,7 +96,7 @@ class UpstreamTest {
     @Test
     void maintenanceWithoutADeadlineWaitsAsLongAsItsCaller() {
         ClientOptions shortCalls = new ClientOptions(20_000, 200, 1 << 20, 1_000, 20_000, 20_000, 20_000);
-        Endpoint member = ServerFixture.endpoint(server.serve(one));
+        StoreEndpoint member = ServerFixture.endpoint(server.serve(one));
         Upstream upstream = new Upstream(server.vertx(), List.of(member), shortCalls, new Random(1));
         server.closeLater(upstream::close);
         CallContext patient = new CallContext(Caller.AGENT, false, 600_000);
@@ -127,9 +128,9 @@ class UpstreamTest {
     /** Otherwise the addresses that restarted members had before would accumulate. */
     @Test
     void replacesMembersButNotGivenEndpoints() {
-        Endpoint given = ServerFixture.endpoint(server.serve(one));
-        Endpoint old = new Endpoint("10.0.0.1", 2379);
-        Endpoint current = new Endpoint("10.0.0.2", 2379);
+        StoreEndpoint given = ServerFixture.endpoint(server.serve(one));
+        StoreEndpoint old = new StoreEndpoint("10.0.0.1", 2379);
+        StoreEndpoint current = new StoreEndpoint("10.0.0.2", 2379);
         Upstream upstream = upstream(given);
         upstream.setMembers(List.of(old));
         assertEquals(Set.of(given, old), Set.copyOf(upstream.endpoints()));
@@ -143,7 +144,8 @@ class UpstreamTest {
 
     @Test
     void clientsChooseDifferentEndpoints() {
-        List<Endpoint> three = List.of(new Endpoint("a", 1), new Endpoint("b", 1), new Endpoint("c", 1));
+        List<StoreEndpoint> three =
+                List.of(new StoreEndpoint("a", 1), new StoreEndpoint("b", 1), new StoreEndpoint("c", 1));
         long distinct = IntStream.range(0, 50)
                 .mapToObj(seed -> {
                     Upstream upstream = new Upstream(server.vertx(), three, FAST_PROBES, new Random(seed));
@@ -247,7 +249,7 @@ class UpstreamTest {
 
     @Test
     void errorNamesUnreachableEndpoints() {
-        Endpoint dead = new Endpoint("127.0.0.1", FreePorts.next());
+        StoreEndpoint dead = new StoreEndpoint("127.0.0.1", FreePorts.next());
         Upstream upstream = upstream(dead);
         EtcdException error = server.error(() -> unary(upstream, EtcdMethod.PUT, put()));
         assertEquals(14, error.code());
@@ -258,7 +260,7 @@ class UpstreamTest {
     @Test
     void usesRecoveredEndpoint() {
         int port = FreePorts.next();
-        Upstream upstream = upstream(new Endpoint("127.0.0.1", port));
+        Upstream upstream = upstream(new StoreEndpoint("127.0.0.1", port));
         assertEquals(
                 14, server.error(() -> unary(upstream, EtcdMethod.PUT, put())).code());
         server.serve(one, port, ConnectionLimits.DEFAULT);
@@ -272,7 +274,7 @@ class UpstreamTest {
     @Test
     void failsOverFromHungEndpoint() {
         FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
-        Endpoint healthy = ServerFixture.endpoint(server.serve(two));
+        StoreEndpoint healthy = ServerFixture.endpoint(server.serve(two));
         Upstream upstream = preferring(proxy.endpoint(), healthy);
         read(upstream);
         RecordedResponses responses = new RecordedResponses();
@@ -327,7 +329,7 @@ class UpstreamTest {
     @Test
     void movesReadsAndOwnWatchesFromSuspectEndpoint() {
         FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
-        Endpoint healthy = ServerFixture.endpoint(server.serve(two));
+        StoreEndpoint healthy = ServerFixture.endpoint(server.serve(two));
         Upstream upstream = preferring(proxy.endpoint(), healthy, EARLY_PROBES);
         read(upstream);
         RecordedResponses own = new RecordedResponses();
@@ -409,14 +411,14 @@ class UpstreamTest {
     @Test
     void callsSpecificEndpoint() {
         Pair pair = new Pair();
-        for (Endpoint endpoint : pair.upstream.endpoints()) {
+        for (StoreEndpoint endpoint : pair.upstream.endpoints()) {
             server.call(() -> pair.upstream
                     .to(endpoint)
                     .unary(EtcdMethod.STATUS, bytes(StatusRequest.getDefaultInstance()), CallContext.INTERNAL));
         }
         assertEquals(1, one.executions(EtcdMethod.STATUS));
         assertEquals(1, two.executions(EtcdMethod.STATUS));
-        assertThrows(IllegalArgumentException.class, () -> pair.upstream.to(new Endpoint("elsewhere", 1)));
+        assertThrows(IllegalArgumentException.class, () -> pair.upstream.to(new StoreEndpoint("elsewhere", 1)));
     }
 
     @Test
@@ -456,7 +458,7 @@ class UpstreamTest {
     @Test
     void shortDeadlineIsNoErrorOfTheEndpoint() throws IOException {
         try (ServerSocket silent = new ServerSocket(0)) {
-            Upstream upstream = upstream(new Endpoint("127.0.0.1", silent.getLocalPort()));
+            Upstream upstream = upstream(new StoreEndpoint("127.0.0.1", silent.getLocalPort()));
             CallContext impatient = new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.9", null, null), false, 50);
             for (int i = 0; i < 2; i++) {
                 EtcdException error = server.error(() -> upstream.unary(EtcdMethod.RANGE, bytes(get()), impatient));
@@ -543,7 +545,7 @@ class UpstreamTest {
     void shortDeadlineKeepsTheEndpointOnABusyEventLoop() {
         Pair pair = new Pair();
         server.call(() -> unary(pair.upstream, EtcdMethod.RANGE, get()));
-        Endpoint first = pair.upstream.currentEndpoint();
+        StoreEndpoint first = pair.upstream.currentEndpoint();
         one.hold(EtcdMethod.RANGE);
         two.hold(EtcdMethod.RANGE);
         CallContext impatient = new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.9", null, null), false, 3);
@@ -596,17 +598,17 @@ class UpstreamTest {
         assertTrue(error.text().endsWith(" vs. 1024)"), error.text());
     }
 
-    private Upstream upstream(Endpoint... endpoints) {
+    private Upstream upstream(StoreEndpoint... endpoints) {
         Upstream upstream = new Upstream(server.vertx(), List.of(endpoints), NO_PROBES, new Random(1));
         server.closeLater(upstream::close);
         return upstream;
     }
 
-    private Upstream preferring(Endpoint first, Endpoint second) {
+    private Upstream preferring(StoreEndpoint first, StoreEndpoint second) {
         return preferring(first, second, FAST_PROBES);
     }
 
-    private Upstream preferring(Endpoint first, Endpoint second, ClientOptions options) {
+    private Upstream preferring(StoreEndpoint first, StoreEndpoint second, ClientOptions options) {
         Random seeds = new Random(1);
         for (int i = 0; i < 100; i++) {
             Upstream upstream =

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member;
+package dev.rollcall.agent.store;
 
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.peer.PeerTraffic;
+import dev.rollcall.agent.store.peer.PeerTraffic;
+import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.raft.core.Role;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.process.Version;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.apply.AlarmTable;
 import dev.rollcall.storage.apply.ReplicatedState;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member;
+package dev.rollcall.agent.store;
 
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.apply.ApplyLoop;
-import dev.rollcall.agent.member.consensus.Consensus;
-import dev.rollcall.agent.member.membership.MemberFiles;
-import dev.rollcall.agent.member.membership.StoreIdentity;
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.agent.store.apply.ApplyLoop;
+import dev.rollcall.agent.store.consensus.Consensus;
+import dev.rollcall.agent.store.membership.MemberFiles;
+import dev.rollcall.agent.store.membership.StoreIdentity;
+import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,5 @@
 /** A cluster member that holds the store: connects its files, threads and peer connections. */
 @NullMarked
-package dev.rollcall.agent.member;
+package dev.rollcall.agent.store;
 
 import org.jspecify.annotations.NullMarked;

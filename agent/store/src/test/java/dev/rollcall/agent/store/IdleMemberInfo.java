@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member;
+package dev.rollcall.agent.store;
 
-import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member;
+package dev.rollcall.agent.store;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.rollcall.agent.member.api.NoMemberEvents;
-import dev.rollcall.agent.member.api.TestRuntime;
-import dev.rollcall.agent.member.consensus.Consensus;
-import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.consensus.Consensus;
+import dev.rollcall.agent.store.metrics.MemberEvents;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.store.port.NoMemberEvents;
+import dev.rollcall.agent.store.port.TestRuntime;
 import io.vertx.core.buffer.Buffer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

@@ -1,23 +1,24 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.storeclient;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.rpc.ApiFixture;
-import dev.rollcall.agent.api.rpc.EtcdGrpcService;
-import dev.rollcall.agent.api.rpc.GrpcMetrics;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.grpc.ClientMemoryLimiter;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.agent.grpc.ReadinessGate;
+import dev.rollcall.agent.store.etcd.grpc.ApiFixture;
+import dev.rollcall.agent.store.etcd.grpc.EtcdGrpcService;
+import dev.rollcall.agent.store.etcd.grpc.GrpcMetrics;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ClientConnections;
+import dev.rollcall.agent.transport.server.ClientMemoryLimiter;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.agent.transport.server.ReadinessGate;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -66,7 +67,7 @@ class StalledForwardedCallsTest {
         server.until("all memory is released", () -> memory.heldBytes() == 0);
     }
 
-    private Endpoint serve() {
+    private StoreEndpoint serve() {
         ReadinessGate gate = new ReadinessGate();
         gate.open(EtcdGrpcService.of(
                 new MemoryBackend(), 1_572_864, false, new GrpcMetrics(new Metrics()), others -> {}));

@@ -1,6 +1,6 @@
 package dev.rollcall.raft.core;
 
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -1,7 +1,7 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import dev.rollcall.common.heap.HeapPool;
-import dev.rollcall.common.heap.PauseLimit;
+import dev.rollcall.registry.platform.heap.HeapPool;
+import dev.rollcall.registry.platform.heap.PauseLimit;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;

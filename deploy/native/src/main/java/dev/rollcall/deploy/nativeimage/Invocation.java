@@ -1,6 +1,6 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import dev.rollcall.agent.config.flags.ConfigLoader;
+import dev.rollcall.agent.server.config.flags.ConfigLoader;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
 import java.util.ArrayList;
 import java.util.HashMap;

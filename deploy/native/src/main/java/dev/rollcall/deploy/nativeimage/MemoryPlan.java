@@ -1,6 +1,6 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import dev.rollcall.image.Invocation.Role;
+import dev.rollcall.deploy.nativeimage.Invocation.Role;
 
 /**
  * The division of the memory that the process may use. All sizes are in bytes.

@@ -1,12 +1,12 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import dev.rollcall.agent.Main;
-import dev.rollcall.agent.api.http.DiagnosticsRoutes;
-import dev.rollcall.agent.base.Signals;
-import dev.rollcall.common.platform.SystemAuthorities;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.common.text.TextFile;
-import dev.rollcall.image.Invocation.Role;
+import dev.rollcall.agent.adapters.http.operator.DiagnosticsRoutes;
+import dev.rollcall.agent.server.Main;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.deploy.nativeimage.Invocation.Role;
+import dev.rollcall.registry.platform.process.Signals;
+import dev.rollcall.registry.platform.runtime.SystemAuthorities;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

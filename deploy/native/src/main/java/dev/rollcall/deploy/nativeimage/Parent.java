@@ -1,4 +1,4 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

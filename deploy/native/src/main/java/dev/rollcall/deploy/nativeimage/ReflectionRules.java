@@ -1,4 +1,4 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

@@ -1,4 +1,4 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
 import com.oracle.svm.core.annotate.Alias;
 import com.oracle.svm.core.annotate.Substitute;

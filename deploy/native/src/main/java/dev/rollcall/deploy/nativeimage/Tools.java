@@ -1,6 +1,6 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import dev.rollcall.common.platform.Platform.Tool;
+import dev.rollcall.registry.platform.runtime.Platform.Tool;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -1,4 +1,4 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

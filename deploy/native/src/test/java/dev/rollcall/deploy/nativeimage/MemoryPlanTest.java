@@ -1,11 +1,11 @@
-package dev.rollcall.image;
+package dev.rollcall.deploy.nativeimage;
 
-import static dev.rollcall.image.MemoryPlan.MIB;
+import static dev.rollcall.deploy.nativeimage.MemoryPlan.MIB;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.image.Invocation.Role;
+import dev.rollcall.deploy.nativeimage.Invocation.Role;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package dev.rollcall.net;
+package dev.rollcall.client.balance;
 
 import java.util.random.RandomGenerator;
 

@@ -1,6 +1,4 @@
-package dev.rollcall.net;
-
-import dev.rollcall.common.text.HostNames;
+package dev.rollcall.client.syntax;
 
 /**
  * A host and an optional port, as in a URL or a Host header. Source: RFC 3986, section 3.2.

@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.client.syntax;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

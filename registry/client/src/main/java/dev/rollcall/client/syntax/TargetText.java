@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.client.syntax;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

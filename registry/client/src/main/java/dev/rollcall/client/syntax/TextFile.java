@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.client.syntax;
 
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,5 @@
-/** Reads the text that users provide, and makes it safe to print. */
+/** The syntax that the libraries and the agent must agree on: addresses, labels and targets. */
 @NullMarked
-package dev.rollcall.common.text;
+package dev.rollcall.client.syntax;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rollcall.common.registration;
+package dev.rollcall.client.wire;
 
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

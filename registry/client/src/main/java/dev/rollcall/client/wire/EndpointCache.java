@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.HostNames;
+import dev.rollcall.client.syntax.Labels;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,8 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.common.text.EventStreamParser;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.common.text.TargetText;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.client.syntax.TargetText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

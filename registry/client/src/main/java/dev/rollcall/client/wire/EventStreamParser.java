@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.client.wire;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;

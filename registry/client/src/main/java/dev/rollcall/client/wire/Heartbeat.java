@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.net.Backoff;
+import dev.rollcall.client.balance.Backoff;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.HostNames;
+import dev.rollcall.client.syntax.PlainText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

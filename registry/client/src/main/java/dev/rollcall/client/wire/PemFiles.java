@@ -1,6 +1,6 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.rollcall.net;
+package dev.rollcall.client.balance;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

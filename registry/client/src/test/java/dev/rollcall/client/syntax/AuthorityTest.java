@@ -1,4 +1,4 @@
-package dev.rollcall.net;
+package dev.rollcall.client.syntax;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.client.wire;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

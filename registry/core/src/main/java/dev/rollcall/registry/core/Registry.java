@@ -1,12 +1,12 @@
-package dev.rollcall.registry;
+package dev.rollcall.registry.core;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.register.LocalServices;
+import dev.rollcall.registry.core.register.LocalServicesOptions;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.function.Function;
 

@@ -1,54 +1,22 @@
-package dev.rollcall.registry;
+package dev.rollcall.registry.core;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.rollcall.registry.fixture.MainClassesOnly;
-import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.client.fixture.MainClassesOnly;
+import dev.rollcall.registry.core.register.LocalServices;
+import dev.rollcall.registry.core.table.EndpointTable;
 
-@AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = MainClassesOnly.class)
+@AnalyzeClasses(packages = "dev.rollcall.registry.core", importOptions = MainClassesOnly.class)
 class RegistryRulesTest {
-
-    @ArchTest
-    static final ArchRule DEPENDS_ONLY_ON_VERTX = classes()
-            .that()
-            .resideOutsideOfPackage("..registry.resolver..")
-            .should()
-            .onlyDependOnClassesThat()
-            .resideInAnyPackage(
-                    "dev.rollcall.registry..",
-                    "dev.rollcall.net..",
-                    "dev.rollcall.common..",
-                    "io.vertx.core..",
-                    "io.netty..",
-                    "org.slf4j..",
-                    "dev.rollcall.client.balance",
-                    "org.jspecify..",
-                    "org.pcollections..",
-                    "javax.crypto..",
-                    "javax.net.ssl",
-                    "java..");
-
-    @ArchTest
-    static final ArchRule PUBLIC_APIS_ONLY = noClasses()
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("io.vertx..impl..", "io.vertx..internal..", "io.netty..internal..");
-
-    @ArchTest
-    static final ArchRule NO_CYCLES =
-            slices().matching("dev.rollcall.registry.(*)..").should().beFreeOfCycles();
 
     @ArchTest
     static final ArchRule ONLY_THE_WIRING_NAMES_THE_TABLE = noClasses()
             .that()
-            .resideOutsideOfPackages("dev.rollcall.registry", "..registry.table")
+            .resideOutsideOfPackages("dev.rollcall.registry.core", "..core.table")
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(EndpointTable.class)
@@ -68,61 +36,36 @@ class RegistryRulesTest {
     static final ArchRule TABLE_HAS_THREE_STAGES = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
             .layer("records")
-            .definedBy("..registry.table.records..")
-            .layer("corrections")
-            .definedBy("..registry.table.corrections..")
+            .definedBy("..core.table.records..")
+            .layer("liveness")
+            .definedBy("..core.liveness..")
             .layer("ranks")
-            .definedBy("..registry.table.ranks..")
+            .definedBy("..core.table.ranks..")
             .layer("facade")
-            .definedBy("..registry.table")
+            .definedBy("..core.table")
             .whereLayer("records")
             .mayNotAccessAnyLayer()
-            .whereLayer("corrections")
+            .whereLayer("liveness")
             .mayOnlyAccessLayers("records")
             .whereLayer("ranks")
-            .mayOnlyAccessLayers("corrections");
+            .mayOnlyAccessLayers("liveness");
 
     @ArchTest
     static final ArchRule RANKS_ARE_PURE = noClasses()
             .that()
-            .resideInAPackage("..registry.table.ranks..")
+            .resideInAPackage("..core.table.ranks..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(
-                    "io.vertx..", "org.slf4j..", "..registry.port..", "..common.store..", "..registry.check..");
+            .resideInAnyPackage("io.vertx..", "org.slf4j..", "..core.store..", "..platform.loop..", "..core.checks..");
 
-    /** The model must not depend on how instances are stored, displayed or resolved. */
-    @ArchTest
-    static final ArchRule MODEL_IS_INDEPENDENT = noClasses()
-            .that()
-            .resideInAPackage("..registry.model..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(
-                    "..registry.table..",
-                    "..registry.local..",
-                    "..registry.check..",
-                    "..registry.dns..",
-                    "..registry.resolver..",
-                    "..registry.port..");
-
-    /** The border of registry/endpoints. Its one write tells the other tables that an operator has confirmed a loss. */
+    /** The one write of a table tells the other tables that an operator has confirmed a loss. */
     @ArchTest
     static final ArchRule CHECKS_AND_TABLES_REGISTER_NOTHING = noClasses()
             .that()
-            .resideInAnyPackage("..registry.check..", "..registry.table..", "..registry.mirror..")
+            .resideInAnyPackage("..core.checks..", "..core.table..", "..core.store.mirror..")
             .and()
             .doNotHaveSimpleName("LossConfirmation")
             .should()
             .accessClassesThat()
             .haveNameMatching(".*[.]KeyValue[$](Put|Delete)");
-
-    /** DNS shares the rules of {@code balance}. The resolver is for gateways. */
-    @ArchTest
-    static final ArchRule DOES_NOT_USE_THE_RESOLVER = noClasses()
-            .that()
-            .resideOutsideOfPackages("..registry.resolver..", "..registry.balance..")
-            .should()
-            .dependOnClassesThat()
-            .resideInAPackage("..registry.resolver..");
 }

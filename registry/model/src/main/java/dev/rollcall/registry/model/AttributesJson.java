@@ -1,6 +1,6 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;

@@ -4,7 +4,7 @@ import static dev.rollcall.registry.model.Validation.check;
 import static dev.rollcall.registry.model.Validation.checkCount;
 import static dev.rollcall.registry.model.Validation.checkLength;
 
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

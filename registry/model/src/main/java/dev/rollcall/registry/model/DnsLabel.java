@@ -1,6 +1,6 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.common.text.HostNames;
+import dev.rollcall.client.syntax.HostNames;
 
 /**
  * Validates service names and instance ids. Each becomes one label of a DNS name (RFC 1035, section 2.3.1, but a label

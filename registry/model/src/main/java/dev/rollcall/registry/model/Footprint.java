@@ -1,6 +1,6 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import java.util.List;
 import java.util.Map;
 

@@ -2,8 +2,8 @@ package dev.rollcall.registry.model;
 
 import static dev.rollcall.registry.model.Validation.checkRange;
 
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.HostNames;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.gateway;
+package dev.rollcall.registry.model;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;

@@ -2,7 +2,7 @@ package dev.rollcall.registry.model;
 
 import static dev.rollcall.registry.model.Validation.check;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

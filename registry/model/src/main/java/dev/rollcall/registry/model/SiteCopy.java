@@ -1,7 +1,7 @@
 package dev.rollcall.registry.model;
 
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.Labels;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.Map;

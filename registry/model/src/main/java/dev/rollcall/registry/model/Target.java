@@ -2,7 +2,7 @@ package dev.rollcall.registry.model;
 
 import static dev.rollcall.registry.model.Validation.check;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.QueryStringEncoder;
 import io.vertx.core.json.JsonObject;

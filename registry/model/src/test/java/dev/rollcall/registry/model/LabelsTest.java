@@ -3,7 +3,7 @@ package dev.rollcall.registry.model;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.gateway;
+package dev.rollcall.registry.model;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

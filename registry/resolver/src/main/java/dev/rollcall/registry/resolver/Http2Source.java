@@ -2,11 +2,11 @@ package dev.rollcall.registry.resolver;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import dev.rollcall.client.syntax.Authority;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.HttpAgent.Response;
 import dev.rollcall.client.wire.PemFiles;
-import dev.rollcall.net.Authority;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;

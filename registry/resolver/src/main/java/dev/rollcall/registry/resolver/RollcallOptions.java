@@ -1,8 +1,8 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.syntax.Authority;
 import dev.rollcall.client.wire.HttpAgent;
 import dev.rollcall.client.wire.PemFiles;
-import dev.rollcall.net.Authority;
 import dev.rollcall.registry.balance.EjectionPolicy;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.RequestOptions;

@@ -1,9 +1,9 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.syntax.TargetText;
 import dev.rollcall.client.wire.EndpointCache;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.FollowedList;
-import dev.rollcall.common.text.TargetText;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

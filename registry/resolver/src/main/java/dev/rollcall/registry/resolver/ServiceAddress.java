@@ -1,7 +1,7 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.common.text.TargetText;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.syntax.TargetText;
 import io.vertx.core.net.Address;
 
 /**

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.resolver;
 
+import dev.rollcall.client.syntax.HostNames;
+import dev.rollcall.client.syntax.TargetText;
 import dev.rollcall.client.wire.EndpointFactory;
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.common.text.TargetText;
 import io.netty.util.NetUtil;
 import io.vertx.core.net.SocketAddress;
 import java.util.Arrays;

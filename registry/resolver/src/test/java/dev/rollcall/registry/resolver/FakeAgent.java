@@ -1,6 +1,6 @@
 package dev.rollcall.registry.resolver;
 
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.client.fixture.FreePorts;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpConnection;

@@ -6,7 +6,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.rollcall.registry.fixture.MainClassesOnly;
+import dev.rollcall.client.fixture.MainClassesOnly;
 
 @AnalyzeClasses(packages = "dev.rollcall.registry", importOptions = MainClassesOnly.class)
 class ResolverRulesTest {
@@ -19,8 +19,6 @@ class ResolverRulesTest {
             .resideInAnyPackage(
                     "dev.rollcall.registry..",
                     "dev.rollcall.client..",
-                    "dev.rollcall.net..",
-                    "dev.rollcall.common..",
                     "io.vertx.core..",
                     "io.netty..",
                     "org.slf4j..",

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import dev.rollcall.registry.balance.EjectionPolicy;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -81,7 +81,7 @@ class RollcallResolverTest {
 
     @Test
     void verifiesAgentsWithTlsAndPresentsCertificate(@TempDir Path directory) throws Exception {
-        Path certificates = Path.of("../endpoints/src/test/resources/tls");
+        Path certificates = Path.of("../core/src/test/resources/tls");
         Path certificate = certificates.resolve("client.pem");
         FakeAgent secure = FakeAgent.startWithTls(vertx, certificates.resolve("valid.pem"), certificate);
         secure.publish("orders", endpoint("a", a));

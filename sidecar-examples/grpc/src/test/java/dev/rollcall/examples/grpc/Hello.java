@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.examples.grpc;
 
 import io.grpc.CallOptions;
 import io.grpc.Grpc;

@@ -1,4 +1,4 @@
-package dev.rollcall.net;
+package dev.rollcall.storage.api;
 
 import java.nio.charset.StandardCharsets;
 

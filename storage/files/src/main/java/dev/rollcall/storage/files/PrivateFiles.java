@@ -1,4 +1,4 @@
-package dev.rollcall.common.file;
+package dev.rollcall.storage.files;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.storage.files;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

@@ -1,5 +1,5 @@
-/** Creates private files, and replaces files atomically. */
+/** Files that are private to their owner, atomic replacement, and checksums. */
 @NullMarked
-package dev.rollcall.common.file;
+package dev.rollcall.storage.files;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,7 +67,7 @@ final class AddressChecks {
     }
 
     private static String host(String url) {
-        return Endpoint.parse(url).host();
+        return StoreEndpoint.parse(url).host();
     }
 
     private static String adviceForAddress(ListedMember member, String url) {
@@ -130,7 +130,7 @@ final class AddressChecks {
                             + ", and what 'Peers' warns of in both logs"));
         }
         for (String url : member.clientUrls()) {
-            AgentReport agent = report.reports().get(Endpoint.parse(url));
+            AgentReport agent = report.reports().get(StoreEndpoint.parse(url));
             String id = agent == null ? "" : agent.memberId();
             if (!id.isEmpty() && !id.equals(member.id())) {
                 String other = report.name(id, "a member of another cluster");
@@ -146,7 +146,7 @@ final class AddressChecks {
         if (port == null || !port.open()) {
             return "open the port in the firewall, or correct its --advertise-client-urls";
         }
-        AgentReport agent = report.reports().get(Endpoint.parse(url));
+        AgentReport agent = report.reports().get(StoreEndpoint.parse(url));
         AgentReport.Failure failure = agent == null ? null : agent.failure();
         return failure != null && failure.cause() == AgentReport.Cause.TLS
                 ? "give the certificates with --cacert, --cert and --key"
@@ -161,7 +161,7 @@ final class AddressChecks {
             if (port == null || problem(report, url) != null) {
                 continue;
             }
-            AgentReport agent = report.reports().get(Endpoint.parse(url));
+            AgentReport agent = report.reports().get(StoreEndpoint.parse(url));
             String reason = !port.open() || agent == null ? port.failure() : agent.failureReason();
             if (reason != null) {
                 failures.put(url, reason);

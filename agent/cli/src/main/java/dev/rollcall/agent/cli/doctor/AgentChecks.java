@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +25,7 @@ final class AgentChecks {
 
     static CheckOutcome agents(ClusterReport report) {
         List<Finding> findings = new ArrayList<>();
-        for (Endpoint endpoint : report.given()) {
+        for (StoreEndpoint endpoint : report.given()) {
             AgentReport agent = report.reports().get(endpoint);
             // The check of the ports reports a member, but runs only if some agent responds.
             List<String> members = report.labels(member -> member.clientUrls().contains(AgentReport.url(endpoint)));

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.EtcdError;
 import java.util.List;
@@ -72,7 +72,7 @@ record AgentReport(
     }
 
     /** The URL of an agent, as members advertise it. */
-    static String url(Endpoint endpoint) {
+    static String url(StoreEndpoint endpoint) {
         return (endpoint.tls() ? "https://" : "http://") + endpoint.authority();
     }
 

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.base.net.HostAddress;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +60,8 @@ final class BackupChecks {
         return report.members().stream()
                 .filter(ListedMember::responds)
                 .flatMap(member -> member.clientUrls().stream())
-                .anyMatch(url -> !HostAddress.isLoopback(Endpoint.parse(url).host()));
+                .anyMatch(
+                        url -> !HostAddress.isLoopback(StoreEndpoint.parse(url).host()));
     }
 
     private static String duration(double seconds) {

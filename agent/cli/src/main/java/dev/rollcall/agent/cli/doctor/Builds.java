@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.Map;
@@ -11,7 +11,7 @@ public final class Builds {
     private Builds() {}
 
     /** Returns the build of an agent; empty if it does not respond over HTTP or is not an agent of Rollcall. */
-    public static String of(AgentApi api, Endpoint endpoint) {
+    public static String of(AgentApi api, StoreEndpoint endpoint) {
         try {
             HttpResult version = api.get(endpoint, "/version");
             HttpResult metrics = api.get(endpoint, "/metrics");

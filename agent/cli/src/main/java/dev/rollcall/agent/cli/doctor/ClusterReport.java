@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.JsonReader;
 import java.time.Instant;
 import java.util.HashSet;
@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 record ClusterReport(
         Instant time,
-        List<Endpoint> given,
-        Map<Endpoint, AgentReport> reports,
-        Map<Endpoint, List<ListedMember>> lists,
+        List<StoreEndpoint> given,
+        Map<StoreEndpoint, AgentReport> reports,
+        Map<StoreEndpoint, List<ListedMember>> lists,
         List<ListedMember> members,
         Map<String, PortState> ports,
         List<JsonReader> services,
@@ -50,9 +50,9 @@ record ClusterReport(
     }
 
     /** All agents, each once: a member can also be given at an address that it does not advertise. */
-    Set<Endpoint> distinctAgents() {
+    Set<StoreEndpoint> distinctAgents() {
         Set<String> members = new HashSet<>();
-        Set<Endpoint> agents = new LinkedHashSet<>();
+        Set<StoreEndpoint> agents = new LinkedHashSet<>();
         reports.forEach((endpoint, report) -> {
             if (report.memberId().isEmpty() || members.add(report.memberId())) {
                 agents.add(endpoint);

@@ -4,7 +4,7 @@ import dev.rollcall.agent.cli.doctor.AgentReport.Cause;
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
 import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.client.wire.Daemons;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
@@ -53,7 +53,7 @@ final class Collector {
 
     private final AgentApi api;
     /** Agents that did not respond to the first request. They get no others, since each may take until its timeout. */
-    private final Map<Endpoint, IOException> failures = new ConcurrentHashMap<>();
+    private final Map<StoreEndpoint, IOException> failures = new ConcurrentHashMap<>();
 
     private final Executor threads = Daemons.workers("doctor");
 
@@ -62,25 +62,25 @@ final class Collector {
     }
 
     /** Returns the state of the cluster to which these agents belong. */
-    ClusterReport collect(List<Endpoint> endpoints) {
-        Map<Endpoint, List<ListedMember>> lists = forEach(endpoints, this::members);
+    ClusterReport collect(List<StoreEndpoint> endpoints) {
+        Map<StoreEndpoint, List<ListedMember>> lists = forEach(endpoints, this::members);
         List<ListedMember> members = mostInformative(lists);
         boolean leader = members.stream().anyMatch(ListedMember::leader);
 
-        Map<String, Endpoint> urls = new LinkedHashMap<>();
-        Set<Endpoint> agents = new LinkedHashSet<>(endpoints);
+        Map<String, StoreEndpoint> urls = new LinkedHashMap<>();
+        Set<StoreEndpoint> agents = new LinkedHashSet<>(endpoints);
         endpoints.forEach(endpoint -> urls.put(AgentReport.url(endpoint), endpoint));
         for (ListedMember member : members) {
-            member.urls().forEach(url -> urls.put(url, Endpoint.parse(url)));
-            member.clientUrls().forEach(url -> agents.add(Endpoint.parse(url)));
+            member.urls().forEach(url -> urls.put(url, StoreEndpoint.parse(url)));
+            member.clientUrls().forEach(url -> agents.add(StoreEndpoint.parse(url)));
         }
-        CompletableFuture<Map<Endpoint, AgentReport>> reports =
+        CompletableFuture<Map<StoreEndpoint, AgentReport>> reports =
                 run(() -> forEach(agents, agent -> report(agent, leader)));
         CompletableFuture<List<JsonReader>> services = run(() -> services(endpoints));
         CompletableFuture<List<JsonReader>> events = run(() -> history(endpoints));
         CompletableFuture<List<JsonReader>> listed = run(() -> listed(endpoints, members));
         CompletableFuture<JsonReader> sites = run(() -> get(endpoints, "/v1/sites", "links"));
-        Map<Endpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
+        Map<StoreEndpoint, PortState> states = forEach(new LinkedHashSet<>(urls.values()), PortState::of);
         Map<String, PortState> ports = new LinkedHashMap<>();
         urls.forEach((url, endpoint) -> ports.put(url, states.get(endpoint)));
         return new ClusterReport(
@@ -104,14 +104,14 @@ final class Collector {
                                         : path.contains("all=true") ? "instances" : "services")));
     }
 
-    private List<ListedMember> mostInformative(Map<Endpoint, List<ListedMember>> lists) {
+    private List<ListedMember> mostInformative(Map<StoreEndpoint, List<ListedMember>> lists) {
         return lists.values().stream().max(MOST_INFORMATIVE).orElse(List.of()).stream()
                 .sorted(Comparator.comparing(ListedMember::label))
                 .toList();
     }
 
     /** Returns the known zones of members, by name. Voters write no record before the first instance, but list themselves. */
-    Map<String, String> zones(List<Endpoint> endpoints, List<ListedMember> members) {
+    Map<String, String> zones(List<StoreEndpoint> endpoints, List<ListedMember> members) {
         List<JsonReader> recorded = list(endpoints, "/v1/agents", "agents");
         Map<String, String> zones = new HashMap<>();
         for (ListedMember member : members) {
@@ -134,12 +134,12 @@ final class Collector {
     }
 
     /** Returns all agents. Members that have not recorded their datacenter are asked for it. */
-    List<JsonReader> listed(List<Endpoint> endpoints, List<ListedMember> members) {
+    List<JsonReader> listed(List<StoreEndpoint> endpoints, List<ListedMember> members) {
         List<JsonReader> agents = list(endpoints, "/v1/agents", "agents");
         Map<String, JsonReader> unknown = agents.stream()
                 .filter(agent -> !agent.has("datacenter") && !agent.text("role").equals("client"))
                 .collect(Collectors.toMap(agent -> agent.text("id"), agent -> agent, (first, namesake) -> first));
-        List<Endpoint> urls = responding(members.stream().filter(member -> unknown.containsKey(member.label())));
+        List<StoreEndpoint> urls = responding(members.stream().filter(member -> unknown.containsKey(member.label())));
         for (JsonReader self : forEach(urls, this::self).values()) {
             JsonReader agent = unknown.get(self.text("id"));
             if (agent != null && self.has("datacenter")) {
@@ -150,7 +150,7 @@ final class Collector {
     }
 
     /** Returns what an agent says about itself; an empty object if it does not respond. */
-    private JsonReader self(Endpoint endpoint) {
+    private JsonReader self(StoreEndpoint endpoint) {
         try {
             return api.get(endpoint, "/v1/agent").json();
         } catch (IOException | InvalidServiceException e) {
@@ -158,9 +158,9 @@ final class Collector {
         }
     }
 
-    static List<Endpoint> responding(Stream<ListedMember> members) {
+    static List<StoreEndpoint> responding(Stream<ListedMember> members) {
         return members.filter(ListedMember::responds)
-                .flatMap(member -> member.clientUrls().stream().map(Endpoint::parse))
+                .flatMap(member -> member.clientUrls().stream().map(StoreEndpoint::parse))
                 .toList();
     }
 
@@ -168,21 +168,21 @@ final class Collector {
         return CompletableFuture.supplyAsync(task, threads);
     }
 
-    private <R> Map<Endpoint, R> forEach(Collection<Endpoint> endpoints, Function<Endpoint, R> task) {
-        Map<Endpoint, CompletableFuture<R>> started = new LinkedHashMap<>();
+    private <R> Map<StoreEndpoint, R> forEach(Collection<StoreEndpoint> endpoints, Function<StoreEndpoint, R> task) {
+        Map<StoreEndpoint, CompletableFuture<R>> started = new LinkedHashMap<>();
         endpoints.forEach(endpoint -> started.put(endpoint, run(() -> task.apply(endpoint))));
-        Map<Endpoint, R> results = new LinkedHashMap<>();
+        Map<StoreEndpoint, R> results = new LinkedHashMap<>();
         started.forEach((endpoint, result) -> results.put(endpoint, result.join()));
         return results;
     }
 
     /** Returns the best list of members that these agents have. */
-    List<ListedMember> members(List<Endpoint> endpoints) {
+    List<ListedMember> members(List<StoreEndpoint> endpoints) {
         return mostInformative(forEach(endpoints, this::members));
     }
 
     /** Returns the members that an agent lists; empty if it does not respond or is not connected to a member. */
-    List<ListedMember> members(Endpoint endpoint) {
+    List<ListedMember> members(StoreEndpoint endpoint) {
         try {
             HttpResult response = api.get(endpoint, "/v1/members");
             return response.ok() ? ListedMember.parse(response) : List.of();
@@ -195,7 +195,7 @@ final class Collector {
     }
 
     /** The services. The first ones with instances that get no traffic also have those, as {@link #UNHEALTHY}. */
-    private List<JsonReader> services(List<Endpoint> endpoints) {
+    private List<JsonReader> services(List<StoreEndpoint> endpoints) {
         List<JsonReader> services = list(endpoints, "/v1/services", "services");
         services.stream()
                 .filter(service -> ServiceChecks.lacksEndpoints(service) || ServiceChecks.failing(service) > 0)
@@ -204,7 +204,7 @@ final class Collector {
         return services;
     }
 
-    private JsonArray unhealthy(List<Endpoint> endpoints, JsonReader service) {
+    private JsonArray unhealthy(List<StoreEndpoint> endpoints, JsonReader service) {
         return new JsonArray(list(endpoints, "/v1/services/" + service.text("name") + "?all=true", "instances").stream()
                 .filter(instance -> List.of("critical", "starting").contains(instance.text("status")))
                 .sorted(Comparator.comparing(instance -> instance.text("status")))
@@ -213,7 +213,7 @@ final class Collector {
     }
 
     /** Events of the last hour, newest first. */
-    private List<JsonReader> history(List<Endpoint> endpoints) {
+    private List<JsonReader> history(List<StoreEndpoint> endpoints) {
         List<JsonReader> events = new ArrayList<>();
         String before = "";
         for (int page = 0; page < HISTORY_PAGES; page++) {
@@ -228,13 +228,13 @@ final class Collector {
     }
 
     /** Returns the elements of a list from the first agent that has it; empty if there is none. */
-    private List<JsonReader> list(List<Endpoint> endpoints, String path, String key) {
+    private List<JsonReader> list(List<StoreEndpoint> endpoints, String path, String key) {
         return get(endpoints, path, key).children(key);
     }
 
     /** The first response with an array of this name, or an empty object. */
-    private JsonReader get(List<Endpoint> endpoints, String path, String key) {
-        for (Endpoint endpoint : endpoints) {
+    private JsonReader get(List<StoreEndpoint> endpoints, String path, String key) {
+        for (StoreEndpoint endpoint : endpoints) {
             try {
                 if (!failures.containsKey(endpoint)) {
                     return api.getList(endpoint, path, key);
@@ -246,7 +246,7 @@ final class Collector {
         return new JsonReader(new JsonObject());
     }
 
-    private AgentReport report(Endpoint endpoint, boolean leader) {
+    private AgentReport report(StoreEndpoint endpoint, boolean leader) {
         IOException failure = failures.get(endpoint);
         if (failure != null) {
             return unreachable(endpoint, failure);
@@ -272,7 +272,7 @@ final class Collector {
     }
 
     /** Returns a report with only the version of the program at an endpoint, or the failure. */
-    static AgentReport identify(AgentApi api, Endpoint endpoint) {
+    static AgentReport identify(AgentApi api, StoreEndpoint endpoint) {
         try {
             String version = Builds.name(api.get(endpoint, "/version"), MetricSamples.NONE);
             return new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), null);
@@ -282,7 +282,8 @@ final class Collector {
     }
 
     /** The store can be ready while lookups are not. A full table refuses some too, and has its own finding. */
-    private AgentReport.@Nullable Unready withoutServices(Endpoint endpoint, MetricSamples samples) throws IOException {
+    private AgentReport.@Nullable Unready withoutServices(StoreEndpoint endpoint, MetricSamples samples)
+            throws IOException {
         boolean full = samples.value("rollcall_table_omitted_instances") > 0;
         boolean loaded = full || api.get(endpoint, "/v1/services/rollcall").status() != 503;
         String action = "its log says why; with authentication, its --agent-user must be able to read rollcall/";
@@ -306,8 +307,8 @@ final class Collector {
                 .toList();
     }
 
-    private static AgentReport unreachable(Endpoint endpoint, IOException failure) {
-        Endpoint secure = new Endpoint(endpoint.host(), endpoint.port(), true);
+    private static AgentReport unreachable(StoreEndpoint endpoint, IOException failure) {
+        StoreEndpoint secure = new StoreEndpoint(endpoint.host(), endpoint.port(), true);
         if (!endpoint.tls() && PortState.of(secure).certificate() != null) {
             return AgentReport.unreachable(Cause.NEEDS_HTTPS, "it uses TLS: write https://" + endpoint.authority());
         }
@@ -326,7 +327,7 @@ final class Collector {
      * Returns why an agent is not ready; null if it is, or if it is a learner, which never is. Without a leader no agent is
      * ready, and each takes seconds to notice, so only those that are starting are found.
      */
-    private AgentReport.@Nullable Unready unready(Endpoint endpoint, boolean leader) throws IOException {
+    private AgentReport.@Nullable Unready unready(StoreEndpoint endpoint, boolean leader) throws IOException {
         HttpResult response = api.get(endpoint, leader ? "/readyz?verbose" : "/livez?verbose");
         return response.body()
                 .lines()

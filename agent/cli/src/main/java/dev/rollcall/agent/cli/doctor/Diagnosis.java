@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param agents the given agents, and those at the client URLs of the members
  */
-public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
+public record Diagnosis(List<CheckOutcome> checks, Set<StoreEndpoint> agents) {
     /** The checks that need a running agent. */
     private static final List<Function<ClusterReport, CheckOutcome>> CHECKS = List.of(
             MemberChecks::leader,
@@ -33,7 +33,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
             ServiceChecks::registrations);
 
     /** Examines the cluster to which these agents belong. */
-    public static Diagnosis of(AgentApi api, List<Endpoint> endpoints) {
+    public static Diagnosis of(AgentApi api, List<StoreEndpoint> endpoints) {
         ClusterReport report = DataComparison.confirmed(() -> new Collector(api).collect(endpoints));
         return new Diagnosis(checks(report), report.distinctAgents());
     }
@@ -43,7 +43,7 @@ public record Diagnosis(List<CheckOutcome> checks, Set<Endpoint> agents) {
      *
      * @param etcd whether a server of etcd counts as an agent
      */
-    public static @Nullable String whyNoAgent(AgentApi api, Endpoint endpoint, boolean etcd) {
+    public static @Nullable String whyNoAgent(AgentApi api, StoreEndpoint endpoint, boolean etcd) {
         AgentReport report = Collector.identify(api, endpoint);
         if (report.isRollcall() || (etcd && !report.version().isEmpty())) {
             return null;

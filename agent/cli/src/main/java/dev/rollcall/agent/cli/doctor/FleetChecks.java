@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.SiteDirectory;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ public final class FleetChecks {
     }
 
     /** Returns the running agents that were given another datacenter. */
-    public static List<JsonReader> outside(String site, AgentApi api, List<Endpoint> endpoints) {
+    public static List<JsonReader> outside(String site, AgentApi api, List<StoreEndpoint> endpoints) {
         Collector collector = new Collector(api);
         List<ListedMember> members =
                 endpoints.stream().flatMap(at -> collector.members(at).stream()).toList();

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
@@ -17,13 +17,13 @@ import java.util.stream.Stream;
 public record Forecast(List<CheckOutcome> checks, List<ServiceForecast.Row> services, Map<String, JsonObject> details) {
     /** @param givenZones zones of voters by name, which replace the recorded ones */
     public static Forecast of(
-            AgentApi api, List<Endpoint> endpoints, List<String> lost, Map<String, String> givenZones) {
+            AgentApi api, List<StoreEndpoint> endpoints, List<String> lost, Map<String, String> givenZones) {
         Set<String> lostZones = ignoringCase(lost);
         Collector collector = new Collector(api);
         List<ListedMember> members = collector.members(endpoints);
         Map<String, String> voterZones = collector.zones(endpoints, members);
         voterZones.putAll(givenZones);
-        List<Endpoint> agents = Stream.concat(endpoints.stream(), Collector.responding(members.stream()).stream())
+        List<StoreEndpoint> agents = Stream.concat(endpoints.stream(), Collector.responding(members.stream()).stream())
                 .distinct()
                 .toList();
         ServiceForecast services = ServiceForecast.read(api, agents, lostZones);

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.doctor;
 
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -32,7 +32,7 @@ record PortState(
     }
 
     /** Connects to a port. Sends no data, except for a TLS handshake if the URL requires one. */
-    static PortState of(Endpoint endpoint) {
+    static PortState of(StoreEndpoint endpoint) {
         InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
         if (address.isUnresolved()) {
             return new PortState("the name " + endpoint.host() + " does not resolve", false, null);
@@ -56,7 +56,7 @@ record PortState(
      * Returns the server's certificate, valid or not; null if the server does not use TLS. The handshake may fail afterwards,
      * because the server requires a client certificate.
      */
-    private static @Nullable X509Certificate certificate(Socket socket, Endpoint endpoint) throws IOException {
+    private static @Nullable X509Certificate certificate(Socket socket, StoreEndpoint endpoint) throws IOException {
         Received received = new Received();
         try {
             SSLContext context = SSLContext.getInstance("TLS");

@@ -3,7 +3,7 @@ package dev.rollcall.agent.cli.doctor;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -73,11 +73,11 @@ public record ServiceForecast(JsonReader response) {
     }
 
     /** Asks the agents in turn, until one has examined all services. */
-    static ServiceForecast read(AgentApi api, List<Endpoint> agents, Set<String> lostZones) {
+    static ServiceForecast read(AgentApi api, List<StoreEndpoint> agents, Set<String> lostZones) {
         String query = lostZones.stream().map(HttpCall::escape).collect(Collectors.joining("&lost=", "?lost=", ""));
         List<ServiceForecast> partial = new ArrayList<>();
         List<String> failures = new ArrayList<>();
-        for (Endpoint agent : agents) {
+        for (StoreEndpoint agent : agents) {
             try {
                 HttpResult result = api.get(agent, "/v1/forecast" + query);
                 JsonReader body = result.json();

@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.JsonReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Decides whether the next agent of a rolling upgrade may be stopped. */
-public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowDrained) {
+public record UpgradeGate(AgentApi api, List<StoreEndpoint> endpoints, boolean allowDrained) {
     private static final String INSTANCES = "instances";
 
     /** With a problem in one of these checks, another stopped agent can cost the quorum or the last endpoint of a service. */
@@ -24,7 +24,7 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
     /** Checks that the given agents have registered their instances again. */
     public CheckOutcome instances() {
         List<Finding> findings = new ArrayList<>();
-        for (Endpoint endpoint : endpoints) {
+        for (StoreEndpoint endpoint : endpoints) {
             try {
                 findings.addAll(withoutTraffic(endpoint.toString(), list(endpoint, "/v1/agent", "services")));
             } catch (IOException e) {
@@ -34,7 +34,7 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
                                 + endpoint.host()));
             }
         }
-        String names = Diagnosis.names(endpoints.stream().map(Endpoint::toString));
+        String names = Diagnosis.names(endpoints.stream().map(StoreEndpoint::toString));
         return CheckOutcome.of(INSTANCES, "those of " + names + " are registered", findings);
     }
 
@@ -110,7 +110,7 @@ public record UpgradeGate(AgentApi api, List<Endpoint> endpoints, boolean allowD
         return instances;
     }
 
-    private List<JsonReader> list(Endpoint endpoint, String path, String field) throws IOException {
+    private List<JsonReader> list(StoreEndpoint endpoint, String path, String field) throws IOException {
         return api.getList(endpoint, path, field).children(field);
     }
 

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.help;
 
-import dev.rollcall.agent.base.CommandHelp;
-import dev.rollcall.agent.base.CommandJars;
+import dev.rollcall.registry.platform.process.CommandHelp;
+import dev.rollcall.registry.platform.process.CommandJars;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

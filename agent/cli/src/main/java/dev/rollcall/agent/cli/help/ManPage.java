@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.help;
 
-import dev.rollcall.agent.base.Version;
+import dev.rollcall.registry.platform.process.Version;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.help;
 
-import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.registry.platform.settings.Spelling;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.http;
 
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.common.platform.SystemAuthorities;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.registry.platform.runtime.SystemAuthorities;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -82,7 +82,7 @@ public final class HttpCall {
     }
 
     /** Prepares a GET request. The timeout applies to each read. */
-    public HttpCall(Client client, Endpoint endpoint, String path, Duration timeout) throws IOException {
+    public HttpCall(Client client, StoreEndpoint endpoint, String path, Duration timeout) throws IOException {
         // java.net.http rejects host names that java.net.URI cannot parse, e.g. my_app_1.
         URL url = new URL(endpoint.tls() ? "https" : "http", endpoint.host(), endpoint.port(), path);
         connection = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.migrate;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
 import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;
 import dev.rollcall.storage.api.AuthUserAddRequest;

@@ -1,8 +1,7 @@
 package dev.rollcall.agent.cli.migrate;
 
 import com.google.protobuf.Empty;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
 import dev.rollcall.storage.api.AuthRoleGetResponse;
 import dev.rollcall.storage.api.AuthRoleListResponse;
@@ -12,6 +11,7 @@ import dev.rollcall.storage.api.AuthUserGetResponse;
 import dev.rollcall.storage.api.AuthUserListResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.TokenListResponse;
 import java.util.List;

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
@@ -29,7 +29,7 @@ public final class ConsulApi {
 
     private final String name;
     private final HttpCall.Client client;
-    private final Endpoint endpoint;
+    private final StoreEndpoint endpoint;
     private final String pathPrefix;
     private final String parameters;
     private volatile boolean reached;
@@ -43,7 +43,11 @@ public final class ConsulApi {
      * @param datacenter null for that of the agent
      */
     public ConsulApi(
-            String program, HttpCall.Client client, Endpoint endpoint, String pathPrefix, @Nullable String datacenter) {
+            String program,
+            HttpCall.Client client,
+            StoreEndpoint endpoint,
+            String pathPrefix,
+            @Nullable String datacenter) {
         this.name = program + " at " + endpoint;
         this.client = client;
         this.endpoint = endpoint;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.migrate;
 
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;

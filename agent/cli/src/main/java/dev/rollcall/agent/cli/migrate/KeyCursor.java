@@ -1,9 +1,9 @@
 package dev.rollcall.agent.cli.migrate;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangeScan;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.RangeScan;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;

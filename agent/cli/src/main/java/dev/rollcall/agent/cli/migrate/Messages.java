@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.migrate;
 
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 

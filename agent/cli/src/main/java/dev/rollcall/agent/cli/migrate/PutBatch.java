@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.migrate;
 
 import com.google.protobuf.Empty;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.RangeScan;
+import dev.rollcall.agent.storeclient.RangeScan;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.run;
 
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;

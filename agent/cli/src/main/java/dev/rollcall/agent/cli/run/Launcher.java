@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.run;
 
-import dev.rollcall.common.platform.Platform;
-import dev.rollcall.common.text.CallerEnvironment;
+import dev.rollcall.registry.platform.runtime.CallerEnvironment;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.nio.file.Path;
 import java.util.List;
 

@@ -2,9 +2,9 @@ package dev.rollcall.agent.cli.run;
 
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.storage.files.PrivateFiles;
 import io.vertx.core.transport.Transport;
 import java.io.File;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It listens on a unix socket, which needs no free port and shows that the start has succeeded. Without Netty's native
  * transport it has the usual port instead, and counts as started after some seconds.
  */
-public final class OwnAgent implements Registration {
+public final class OwnAgent implements ProcessRegistration {
     private static final long POLL_MS = 20;
     private static final long START_WITHOUT_SOCKET_MS = 5_000;
     private static final long REGISTRATION_POLL_MS = 50;

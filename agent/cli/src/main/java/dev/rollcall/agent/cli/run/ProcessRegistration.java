@@ -3,7 +3,7 @@ package dev.rollcall.agent.cli.run;
 import java.util.concurrent.CompletableFuture;
 
 /** Keeps the instance of a process registered. One thread calls the methods, in this order; only {@link #close} is certain. */
-public interface Registration extends AutoCloseable {
+public interface ProcessRegistration extends AutoCloseable {
     /** Completes when the process may start. Fails if the registration is impossible. */
     CompletableFuture<?> open();
 

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.run;
 
-import dev.rollcall.agent.base.Signals;
+import dev.rollcall.registry.platform.process.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ public final class Supervisor {
     private static final Duration GROUP_TIMEOUT = Duration.ofSeconds(10);
 
     private final @Nullable HeldProgram held = HeldProgram.find();
-    private final Registration registration;
+    private final ProcessRegistration registration;
     private final Consumer<String> report;
     /** Completes with the first signal that asks for a stop. */
     private final CompletableFuture<StopSignal> stop = new CompletableFuture<>();
@@ -33,7 +33,7 @@ public final class Supervisor {
     private volatile @Nullable ChildProcess child;
     private volatile boolean drained;
 
-    public Supervisor(Registration registration, Consumer<String> report) {
+    public Supervisor(ProcessRegistration registration, Consumer<String> report) {
         this.registration = registration;
         this.report = report;
     }

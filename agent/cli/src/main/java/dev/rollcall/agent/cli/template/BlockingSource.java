@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Gives the client's streams the connections of a command, which know its login and explain failures by its flags. */
-record BlockingSource(Feeds.Agent agent) implements EventStream.Source {
+record BlockingSource(TemplateFeeds.Agent agent) implements EventStream.Source {
     private static final String ENDED = "the connection to the agent has ended";
 
     /** A cancelled stream ends with its next event or heartbeat. */

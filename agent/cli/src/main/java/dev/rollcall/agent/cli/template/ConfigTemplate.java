@@ -1,10 +1,10 @@
 package dev.rollcall.agent.cli.template;
 
+import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.client.wire.EventStream;
-import dev.rollcall.common.platform.Platform;
-import dev.rollcall.common.text.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.platform.runtime.Platform;
 import freemarker.core.Environment;
 import freemarker.core.ParseException;
 import freemarker.core.TemplateClassResolver;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.template;
 
 import dev.rollcall.agent.cli.run.Launcher;
-import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.storage.files.AtomicFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.Channels;

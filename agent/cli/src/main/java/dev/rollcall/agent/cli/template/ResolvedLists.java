@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.template;
 
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.base.net.ResolvedHosts;
-import dev.rollcall.net.Authority;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.net.ResolvedHosts;
+import dev.rollcall.client.syntax.Authority;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.vertx.core.AsyncResult;

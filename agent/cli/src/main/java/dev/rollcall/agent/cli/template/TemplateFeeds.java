@@ -1,11 +1,11 @@
 package dev.rollcall.agent.cli.template;
 
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.JsonMap;
 import dev.rollcall.client.wire.ListFeed;
 import dev.rollcall.client.wire.Listing;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.net.Authority;
 import dev.rollcall.registry.model.SmallWeights;
 import freemarker.template.TemplateModelException;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the lists that a template uses. Which ones it uses shows when it is rendered. One thread, except for {@link #wake}. */
-public final class Feeds implements AutoCloseable {
+public final class TemplateFeeds implements AutoCloseable {
     /** Each list needs a connection and a thread. */
     static final int MAX_LISTS = 500;
 
@@ -72,7 +72,7 @@ public final class Feeds implements AutoCloseable {
     }
 
     /** @param agents in the order of preference */
-    public Feeds(List<Agent> agents, Names names, Duration emptyDelay, Consumer<String> report) {
+    public TemplateFeeds(List<Agent> agents, Names names, Duration emptyDelay, Consumer<String> report) {
         this.agents = new EventStream.Agents(
                 agents.stream().map(BlockingSource::new).toList(), STREAM_TIMEOUT, STREAM_TIMEOUT, MAX_BACKOFF);
         this.names = names;
@@ -155,7 +155,7 @@ public final class Feeds implements AutoCloseable {
     private ListFeed<Object> start(String service, boolean inFile) {
         Function<JsonMap, Listing<Object>> reader = service.equals(EventStream.SERVICES)
                 ? ListFeed.names().andThen(names::of).andThen(Listing::new)
-                : event -> Listing.ofEndpoints(event.require("endpoints"), Feeds::endpoints);
+                : event -> Listing.ofEndpoints(event.require("endpoints"), TemplateFeeds::endpoints);
         ListFeed<Object> feed = new ListFeed<>(agents, service, reader, inFile, emptyDelay, this::wake);
         feed.start();
         return feed;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli.template;
 
-import dev.rollcall.net.Backoff;
+import dev.rollcall.client.balance.Backoff;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +17,7 @@ public final class Updater {
 
     private final Path source;
     private final boolean resilience;
-    private final Feeds feeds;
+    private final TemplateFeeds feeds;
     private final Consumer<String> report;
     private final Backoff retries = new Backoff(1_000, 30_000, new Random());
     private final AtomicBoolean reload = new AtomicBoolean();
@@ -28,7 +28,7 @@ public final class Updater {
 
     private String lastError = "";
 
-    public Updater(Path source, boolean resilience, Feeds feeds, Consumer<String> report) {
+    public Updater(Path source, boolean resilience, TemplateFeeds feeds, Consumer<String> report) {
         this.source = source;
         this.resilience = resilience;
         this.feeds = feeds;

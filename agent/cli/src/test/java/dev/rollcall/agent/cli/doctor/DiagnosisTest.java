@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.cli.doctor.AgentReport.ClockOffset;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.CertificateAuthority;
-import dev.rollcall.agent.tls.CertificateAuthority.Use;
-import dev.rollcall.agent.tls.CertificateAuthority.Validity;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.CertificateAuthority;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Examines reports of a healthy cluster of three, in which one thing is wrong. */
 class DiagnosisTest {
     private static final Instant NOW = Instant.parse("2026-12-21T03:00:00Z");
-    private static final Endpoint NOWHERE = new Endpoint("127.0.0.1", 1);
+    private static final StoreEndpoint NOWHERE = new StoreEndpoint("127.0.0.1", 1);
     private static final PortState OPEN = new PortState(null, true, null);
 
     private final JsonArray members = new JsonArray();
@@ -134,7 +134,7 @@ class DiagnosisTest {
     }
 
     private ClusterReport report() {
-        Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
+        Map<StoreEndpoint, AgentReport> reports = new LinkedHashMap<>();
         for (int i = 1; i <= members.size(); i++) {
             StringBuilder page = new StringBuilder();
             metrics.getOrDefault(i, Map.of())
@@ -142,7 +142,7 @@ class DiagnosisTest {
                             page.append(name).append(' ').append(value).append('\n'));
             String failure = failures.get(i);
             reports.put(
-                    new Endpoint("10.0.0." + i, 2379),
+                    new StoreEndpoint("10.0.0." + i, 2379),
                     failure == null
                             ? new AgentReport(
                                     null,
@@ -155,7 +155,7 @@ class DiagnosisTest {
                             : AgentReport.unreachable(AgentReport.Cause.OTHER, failure));
         }
         List<ListedMember> list = ListedMember.parse(new HttpResult(200, members.encode()));
-        Endpoint given = new Endpoint("10.0.0.1", 2379);
+        StoreEndpoint given = new StoreEndpoint("10.0.0.1", 2379);
         return new ClusterReport(
                 NOW,
                 List.of(given),
@@ -178,7 +178,7 @@ class DiagnosisTest {
     })
     void agentWithoutListOfMembersIsProblem(String version, String problem) {
         members.clear();
-        Endpoint given = new Endpoint("10.0.0.1", 2379);
+        StoreEndpoint given = new StoreEndpoint("10.0.0.1", 2379);
         AgentReport report = new AgentReport(null, null, version, MetricSamples.NONE, null, List.of(), null);
         List<CheckOutcome> checks = Diagnosis.checks(new ClusterReport(
                 NOW,
@@ -234,11 +234,11 @@ class DiagnosisTest {
     void listsMemberWithTwoAddressesOnce() {
         MetricSamples samples = MetricSamples.parse("etcd_server_id{server_id=\"a1\"} 1\n");
         AgentReport report = new AgentReport(null, null, "", samples, null, List.of(), null);
-        Endpoint given = new Endpoint("127.0.0.1", 2379);
-        Endpoint dead = new Endpoint("10.0.0.2", 2379);
-        Map<Endpoint, AgentReport> reports = new LinkedHashMap<>();
+        StoreEndpoint given = new StoreEndpoint("127.0.0.1", 2379);
+        StoreEndpoint dead = new StoreEndpoint("10.0.0.2", 2379);
+        Map<StoreEndpoint, AgentReport> reports = new LinkedHashMap<>();
         reports.put(given, report);
-        reports.put(new Endpoint("10.0.0.1", 2379), report);
+        reports.put(new StoreEndpoint("10.0.0.1", 2379), report);
         reports.put(dead, AgentReport.unreachable(AgentReport.Cause.OTHER, "cannot connect"));
         ClusterReport cluster = new ClusterReport(
                 NOW,

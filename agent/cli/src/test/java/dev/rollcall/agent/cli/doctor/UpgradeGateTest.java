@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class UpgradeGateTest {
-    private static final List<Endpoint> ENDPOINTS = List.of(new Endpoint("10.0.0.1", 2379));
+    private static final List<StoreEndpoint> ENDPOINTS = List.of(new StoreEndpoint("10.0.0.1", 2379));
 
     @ParameterizedTest
     @CsvSource({

@@ -84,8 +84,8 @@ class FeedsTest {
                             .getBytes(StandardCharsets.UTF_8));
             exchange.getResponseBody().flush();
         });
-        List<Feeds.Agent> agents = IntStream.range(0, events.length)
-                .<Feeds.Agent>mapToObj(agent -> path -> URI.create(
+        List<TemplateFeeds.Agent> agents = IntStream.range(0, events.length)
+                .<TemplateFeeds.Agent>mapToObj(agent -> path -> URI.create(
                                 "http://127.0.0.1:" + server.getAddress().getPort() + prefix + agent + path)
                         .toURL()
                         .openConnection(Proxy.NO_PROXY)
@@ -93,7 +93,8 @@ class FeedsTest {
                 .toList();
         Path template = Files.writeString(
                 directory.resolve("t.ftl"), "<#list service('web') as i>" + item + "<#else>none</#list>");
-        try (Feeds feeds = new Feeds(agents, Feeds.Names.REGISTERED, Duration.ofMillis(1), line -> {})) {
+        try (TemplateFeeds feeds =
+                new TemplateFeeds(agents, TemplateFeeds.Names.REGISTERED, Duration.ofMillis(1), line -> {})) {
             return new Updater(template, true, feeds, line -> {}).renderOnce("", inFile);
         }
     }

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.base.net.RelayHeaders;
+import dev.rollcall.agent.transport.net.RelayHeaders;
 import java.util.function.Predicate;
 
 /**

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.transport.call.Backend;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.http.StoreErrors;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

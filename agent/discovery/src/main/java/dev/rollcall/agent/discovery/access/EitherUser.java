@@ -1,11 +1,11 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.http.StoreErrors;
 import io.vertx.core.Future;
 
 /**

@@ -1,16 +1,16 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.base.net.RelayHeaders;
-import dev.rollcall.agent.call.BasicCredentials;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.registry.local.RegistrationRefusedException;
+import dev.rollcall.agent.transport.call.BasicCredentials;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.agent.transport.net.RelayHeaders;
+import dev.rollcall.agent.transport.server.ServerCall;
+import dev.rollcall.registry.core.register.RegistrationRefusedException;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.api.EtcdError;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;

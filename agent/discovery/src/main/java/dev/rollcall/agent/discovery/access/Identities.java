@@ -1,19 +1,19 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.common.text.Sha256;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.IdentifyRequest;
 import dev.rollcall.storage.api.IdentifyResponse;
+import dev.rollcall.storage.files.Sha256;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.checks.CheckView;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalService;
 import io.vertx.core.Future;
 import java.util.List;
 

@@ -1,14 +1,14 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.registry.local.RegistrationRefusedException;
-import dev.rollcall.registry.local.StoreWriter;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.register.RegistrationRefusedException;
+import dev.rollcall.registry.core.register.StoreWriter;
 import dev.rollcall.registry.model.InstanceRecord;
 import io.vertx.core.Future;
 import java.util.ArrayList;

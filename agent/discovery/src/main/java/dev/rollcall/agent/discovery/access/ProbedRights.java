@@ -1,11 +1,11 @@
 package dev.rollcall.agent.discovery.access;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.TxnParts;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;

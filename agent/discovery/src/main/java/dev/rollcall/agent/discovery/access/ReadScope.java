@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.List;

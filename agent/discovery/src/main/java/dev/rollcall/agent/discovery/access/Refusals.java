@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.time.Instant;

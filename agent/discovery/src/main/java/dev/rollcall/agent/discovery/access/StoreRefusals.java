@@ -1,13 +1,13 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.history.History;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.agents.AgentRecord;
+import dev.rollcall.registry.core.history.History;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RequestOp;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.lang.ref.WeakReference;
 import java.util.function.BooleanSupplier;

@@ -1,29 +1,29 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.api.http.request.Forwarding;
-import dev.rollcall.agent.api.http.request.VoterClient;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.CatalogStatus.State;
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Filter;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.dns.DnsCatalog;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.agent.transport.http.request.Forwarding;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.registry.core.agents.NodeList;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.InstancePages;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.SnapshotIndex;
+import dev.rollcall.registry.core.table.TableSnapshot;
+import dev.rollcall.registry.core.table.TableSubscription;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.AllServices;
-import dev.rollcall.registry.table.InstancePages;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.SnapshotIndex;
-import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.TableSnapshot;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
@@ -323,12 +323,12 @@ public final class Catalog {
     }
 
     /** See {@link AllServices#subscribeAll}. */
-    public Subscription subscribe(Runnable listener) {
+    public TableSubscription subscribe(Runnable listener) {
         return table.subscribeAll(listener);
     }
 
     /** Returns the indexes for DNS, with the names of nodes. */
-    public DnsCatalog names(NodeList nodes) {
+    public NameCatalog names(NodeList nodes) {
         return new NodeSearch(table, this, nodes, voter, new VertxEventLoop(vertx));
     }
 

@@ -1,14 +1,14 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.catalog.filter.FilterException;
-import dev.rollcall.registry.local.RegistrationRefusedException;
-import dev.rollcall.registry.local.RequestFailedException;
-import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.core.register.RegistrationRefusedException;
+import dev.rollcall.registry.core.register.RequestFailedException;
+import dev.rollcall.registry.core.register.UnknownServiceException;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.Targets;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.Targets;
-import dev.rollcall.registry.table.records.NotLoadedException;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 

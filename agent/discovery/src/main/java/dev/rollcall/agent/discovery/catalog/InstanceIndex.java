@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
+import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.TableSnapshot;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

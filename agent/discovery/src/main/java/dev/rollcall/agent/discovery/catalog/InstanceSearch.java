@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.catalog;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.ServiceView;
 import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.catalog;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.lang.management.ManagementFactory;
 import org.jspecify.annotations.Nullable;
 

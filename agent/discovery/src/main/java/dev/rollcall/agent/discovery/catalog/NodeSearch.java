@@ -1,16 +1,16 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.request.VoterClient;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.dns.DnsCatalog;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.registry.core.agents.NodeList;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.table.AllServices;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
@@ -26,14 +26,14 @@ import java.util.concurrent.TimeUnit;
  * The indexes for DNS, with nodes. An agent that does not hold all services asks a voter, so that it need not follow all agents.
  * Thread-safe.
  */
-final class NodeSearch implements DnsCatalog {
+final class NodeSearch implements NameCatalog {
     private static final long TIMEOUT_MS = 2_000;
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int MAX_KEPT = 256;
     private static final int MAX_RUNNING = 8;
 
     private final AllServices table;
-    private final DnsCatalog local;
+    private final NameCatalog local;
     private final Catalog catalog;
     private final NodeList nodes;
     private final VoterClient voter;
@@ -47,7 +47,7 @@ final class NodeSearch implements DnsCatalog {
 
     NodeSearch(AllServices table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoop loop) {
         this.table = table;
-        this.local = DnsCatalog.of(table);
+        this.local = NameCatalog.of(table);
         this.catalog = catalog;
         this.nodes = nodes;
         this.voter = voter;

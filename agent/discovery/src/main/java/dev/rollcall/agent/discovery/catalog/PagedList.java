@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.ListResponses;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;

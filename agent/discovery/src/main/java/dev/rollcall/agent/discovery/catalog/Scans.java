@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.table.AllServices;
-import dev.rollcall.registry.table.InstancePages;
-import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.InstancePages;
+import dev.rollcall.registry.core.table.ServiceView;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Locale;

@@ -1,16 +1,16 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.agents.AgentList;
-import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.agents.AgentList;
+import dev.rollcall.registry.core.agents.AgentRecord;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.Sites;
+import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Sites;
-import dev.rollcall.registry.table.TableStatus;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;

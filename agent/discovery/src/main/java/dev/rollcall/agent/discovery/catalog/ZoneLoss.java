@@ -1,5 +1,7 @@
 package dev.rollcall.agent.discovery.catalog;
 
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.ranks.Ranks;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
@@ -7,8 +9,6 @@ import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.ranks.Ranks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,15 +1,15 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.common.text.TextFile;
-import dev.rollcall.registry.check.CaCertificates;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.core.checks.CaCertificates;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;

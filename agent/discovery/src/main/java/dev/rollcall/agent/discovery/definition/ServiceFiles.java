@@ -1,7 +1,7 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.util.List;
 
 /** The services and the node, as flags, services files and Consul's definition files describe them. */

@@ -1,23 +1,23 @@
-package dev.rollcall.agent.keyvalue;
+package dev.rollcall.agent.discovery.keyvalue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangeBatches;
-import dev.rollcall.agent.client.RangeScan;
-import dev.rollcall.agent.client.WatchListener;
-import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.port.Pacing;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.RangeBatches;
+import dev.rollcall.agent.storeclient.RangeScan;
+import dev.rollcall.agent.storeclient.WatchListener;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.Pacing;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
@@ -182,7 +182,7 @@ public final class EtcdKeyValue implements KeyValue {
         return asWatch(client.watchLease(leaseId, fromRevision, new Translator(handler)));
     }
 
-    private static Watch asWatch(dev.rollcall.agent.client.Watch watch) {
+    private static Watch asWatch(dev.rollcall.agent.storeclient.Watch watch) {
         return new Watch() {
             @Override
             public Future<Void> opened() {

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.keyvalue;
+package dev.rollcall.agent.discovery.keyvalue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;

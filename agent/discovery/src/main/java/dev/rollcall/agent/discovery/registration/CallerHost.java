@@ -1,9 +1,9 @@
 package dev.rollcall.agent.discovery.registration;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.net.RelayHeaders;
 import dev.rollcall.agent.discovery.access.Permit;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.RelayHeaders;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;

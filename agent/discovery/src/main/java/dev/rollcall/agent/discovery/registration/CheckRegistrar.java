@@ -2,9 +2,9 @@ package dev.rollcall.agent.discovery.registration;
 
 import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.registry.local.LocalChecks;
-import dev.rollcall.registry.local.LocalNode;
-import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.core.register.LocalChecks;
+import dev.rollcall.registry.core.register.LocalNode;
+import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;

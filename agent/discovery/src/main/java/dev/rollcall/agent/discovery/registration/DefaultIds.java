@@ -1,6 +1,6 @@
 package dev.rollcall.agent.discovery.registration;
 
-import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.registration;
 
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.heartbeat.HeartbeatInstances;
-import dev.rollcall.registry.local.OverrideChange;
-import dev.rollcall.registry.local.SiteGuard;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.register.OverrideChange;
+import dev.rollcall.registry.core.register.SiteGuard;
+import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceUsers;
 import io.vertx.core.Future;

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.discovery.registration;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalService;
+import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.Lookup;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;

@@ -1,24 +1,26 @@
 package dev.rollcall.agent.discovery.registration;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.heartbeat.HeartbeatInstances;
-import dev.rollcall.registry.local.InstanceRequests;
-import dev.rollcall.registry.local.LocalChecks;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalModes;
-import dev.rollcall.registry.local.LocalNode;
-import dev.rollcall.registry.local.LocalRegistrar;
-import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.NodeSettings;
-import dev.rollcall.registry.local.OverrideChange;
-import dev.rollcall.registry.local.Reconfiguration;
-import dev.rollcall.registry.local.RegistrationState;
-import dev.rollcall.registry.local.SiteGuard;
-import dev.rollcall.registry.local.StoreWriter;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.register.InstanceRequests;
+import dev.rollcall.registry.core.register.LocalChecks;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalModes;
+import dev.rollcall.registry.core.register.LocalNode;
+import dev.rollcall.registry.core.register.LocalRegistrar;
+import dev.rollcall.registry.core.register.LocalService;
+import dev.rollcall.registry.core.register.NodeSettings;
+import dev.rollcall.registry.core.register.OverrideChange;
+import dev.rollcall.registry.core.register.RegistrationState;
+import dev.rollcall.registry.core.register.ReloadResult;
+import dev.rollcall.registry.core.register.SiteGuard;
+import dev.rollcall.registry.core.register.StoreWriter;
+import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ReadBarrier;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -26,8 +28,6 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusWeights;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ReadBarrier;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.time.Duration;
@@ -267,7 +267,7 @@ public final class Registrar {
     }
 
     /** Replaces the settings of the node and the configured services, or fails and keeps both. */
-    public Future<Reconfiguration> reconfigure(NodeSettings before, ServiceSource.Configured next) {
+    public Future<ReloadResult> reconfigure(NodeSettings before, ServiceSource.Configured next) {
         LocalNode node = local.node();
         return node.configure(next.node())
                 .compose(accepted -> local.registrar()
@@ -278,7 +278,7 @@ public final class Registrar {
                     if (!before.equals(next.node())) {
                         changed.add("node");
                     }
-                    return new Reconfiguration(done.added(), changed, done.removed());
+                    return new ReloadResult(done.added(), changed, done.removed());
                 });
     }
 

@@ -1,13 +1,13 @@
 package dev.rollcall.agent.discovery.registration;
 
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.RegistrationRefusedException;
-import dev.rollcall.registry.local.UnknownServiceException;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalService;
+import dev.rollcall.registry.core.register.RegistrationRefusedException;
+import dev.rollcall.registry.core.register.UnknownServiceException;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ReadBarrier;
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ReadBarrier;
-import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.util.function.Function;
 

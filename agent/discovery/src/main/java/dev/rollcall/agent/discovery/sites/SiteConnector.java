@@ -1,20 +1,20 @@
 package dev.rollcall.agent.discovery.sites;
 
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Upstream;
 import dev.rollcall.agent.discovery.access.TokenBackend;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.registry.core.imports.sites.SiteImporters;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteLink;
-import dev.rollcall.registry.sites.SiteImporters;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -30,10 +30,11 @@ public record SiteConnector(Vertx vertx) {
     /** Certificates are parsed on a worker. */
     public Future<SiteImporters.Connection> connect(SiteLink link) {
         return vertx.executeBlocking(() -> options(link.secrets()), false).map(options -> {
-            List<Endpoint> endpoints = link.join().stream().map(Endpoint::parse).toList();
+            List<StoreEndpoint> endpoints =
+                    link.join().stream().map(StoreEndpoint::parse).toList();
             Upstream upstream = new Upstream(vertx, endpoints, options, new Random());
             EtcdClient client = new EtcdClient(vertx, authenticated(upstream, link));
-            boolean onThisHost = endpoints.stream().map(Endpoint::host).allMatch(HostAddress::isLoopback);
+            boolean onThisHost = endpoints.stream().map(StoreEndpoint::host).allMatch(HostAddress::isLoopback);
             return new SiteImporters.Connection(
                     new EtcdKeyValue(client),
                     instance -> isReachable(instance, onThisHost),

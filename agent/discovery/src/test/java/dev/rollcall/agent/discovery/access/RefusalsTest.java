@@ -3,7 +3,7 @@ package dev.rollcall.agent.discovery.access;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.discovery.access;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.call.Backend;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.vertx.core.Vertx;
 
 /** The gate of an agent without a user, with the default flags. */

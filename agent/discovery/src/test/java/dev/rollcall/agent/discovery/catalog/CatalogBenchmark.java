@@ -2,10 +2,10 @@ package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Filter;
+import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Tables;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.table.EndpointTable;
 import io.vertx.core.Vertx;
 import java.util.List;
 

@@ -2,6 +2,7 @@ package dev.rollcall.agent.discovery.catalog;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
@@ -11,7 +12,6 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.backup;
+package dev.rollcall.agent.server.backup;
 
 import java.nio.file.Path;
 import java.time.Duration;

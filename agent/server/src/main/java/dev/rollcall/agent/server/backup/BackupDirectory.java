@@ -1,9 +1,9 @@
-package dev.rollcall.agent.backup;
+package dev.rollcall.agent.server.backup;
 
-import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.store.port.StateSnapshots;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
+import dev.rollcall.storage.files.Sha256;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.backup;
+package dev.rollcall.agent.server.backup;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.member.Member;
-import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.common.file.ProcessUser;
+import dev.rollcall.agent.store.Member;
+import dev.rollcall.agent.store.port.StateSnapshots;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.auth.AuthState;
-import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.storage.etcd.ReadProgress;
+import dev.rollcall.storage.files.ProcessUser;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -106,7 +106,7 @@ public final class Backups {
 
     private static @Nullable AuthState authOf(BackupDirectory.Backup backup) {
         try {
-            return SavedSnapshot.open(backup.file(), false, Progress.NONE).auth();
+            return SavedSnapshot.open(backup.file(), false, ReadProgress.NONE).auth();
         } catch (IOException e) {
             log.warn("backup: {}", e.getMessage());
             return null;

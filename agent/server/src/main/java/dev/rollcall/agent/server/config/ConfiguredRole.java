@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.server.config;
 
 /** Role that the configuration gives an agent. */
 public enum ConfiguredRole {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.server.config;
 
 /** Minimum level of log lines. */
 public enum LogLevel {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.server.config;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.server.config;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

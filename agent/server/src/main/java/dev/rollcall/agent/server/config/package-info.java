@@ -1,5 +1,5 @@
 /** The immutable configuration of an agent, and the limits that follow from its open files. */
 @NullMarked
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.server.config;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.membership.ClusterIdentity;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.store.membership.ClusterIdentity;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -60,8 +60,8 @@ public final class ClusterDiscovery {
         }
         Vertx vertx = Vertx.vertx();
         try {
-            List<Endpoint> endpoints =
-                    service.endpoints().stream().map(Endpoint::parse).toList();
+            List<StoreEndpoint> endpoints =
+                    service.endpoints().stream().map(StoreEndpoint::parse).toList();
             ClientOptions options = ClientOptions.DEFAULT.withTls(service.tls());
             Upstream upstream = new Upstream(vertx, endpoints, options, new Random());
             AgentConfig.Credentials user = service.user();

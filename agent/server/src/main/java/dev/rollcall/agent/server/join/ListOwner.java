@@ -1,8 +1,8 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.discovery.access.Gate;
-import dev.rollcall.registry.table.SavedLists;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.registry.core.table.SavedLists;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.registry.model.Instance;
 import io.netty.util.NetUtil;
 import java.net.Inet4Address;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.Member;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -97,7 +97,7 @@ public final class MemberDiscovery {
         return local != null && HostAddress.isLoopback(local);
     }
 
-    private List<Endpoint> endpoints(List<Member> members, boolean local) {
+    private List<StoreEndpoint> endpoints(List<Member> members, boolean local) {
         return members.stream()
                 .filter(member -> !member.getIsLearner() && !isSelf.test(member.getID()))
                 .flatMap(MemberDiscovery::clientEndpoints)
@@ -105,10 +105,10 @@ public final class MemberDiscovery {
                 .toList();
     }
 
-    static Stream<Endpoint> clientEndpoints(Member member) {
+    static Stream<StoreEndpoint> clientEndpoints(Member member) {
         return member.getClientURLsList().stream().flatMap(url -> {
             try {
-                return Stream.of(Endpoint.parse(url));
+                return Stream.of(StoreEndpoint.parse(url));
             } catch (IllegalArgumentException e) {
                 // For example, the unix socket of an etcd server.
                 log.debug("ignoring member URL {}: {}", url, e.getMessage());

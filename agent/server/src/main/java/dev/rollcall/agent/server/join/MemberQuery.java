@@ -1,10 +1,10 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListRequest;
 import dev.rollcall.storage.api.MemberListResponse;

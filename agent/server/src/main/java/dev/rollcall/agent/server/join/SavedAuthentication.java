@@ -1,9 +1,9 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.discovery.access.AuthenticationState;
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

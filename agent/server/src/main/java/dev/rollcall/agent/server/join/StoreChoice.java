@@ -1,6 +1,6 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.Member;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreChoice {
     /** Stores that had a leader at the same time as the followed one. */
-    private final Map<Endpoint, StoreView> rivals = new HashMap<>();
+    private final Map<StoreEndpoint, StoreView> rivals = new HashMap<>();
 
     private @Nullable StoreView followed;
     /** Whether the followed store was compared with all endpoints of {@code --join}. */

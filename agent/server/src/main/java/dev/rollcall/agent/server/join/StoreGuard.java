@@ -1,10 +1,10 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.Admission;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.agent.storeclient.ConnectionAdmission;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Member;
@@ -31,24 +31,24 @@ import org.slf4j.LoggerFactory;
  * it asks all endpoints, lets {@link StoreChoice} decide, and refuses the endpoints of other stores. An endpoint that does
  * not tell its store is used. Runs on one event loop.
  */
-public final class StoreGuard implements Admission {
+public final class StoreGuard implements ConnectionAdmission {
     private static final Logger log = LoggerFactory.getLogger(StoreGuard.class);
     /** With a review every 10 s, these take five minutes. */
     private static final int REVIEWS_PER_ROUND = 30;
 
     private final Context context;
     private final Upstream upstream;
-    private final List<Endpoint> join;
+    private final List<StoreEndpoint> join;
     private final UnaryOperator<Backend> asAgent;
     private final StoreChoice choice = new StoreChoice();
     /** Endpoints of {@code --join} that have responded as a member of the followed store, with its id. */
-    private final Map<Endpoint, Long> confirmed = new HashMap<>();
+    private final Map<StoreEndpoint, Long> confirmed = new HashMap<>();
 
     private final @Nullable Path savedAuthentication;
     /** Endpoints that are refused because their store lacks the users that an earlier run of this agent has seen. */
-    private final Set<Endpoint> withoutUsers = new HashSet<>();
+    private final Set<StoreEndpoint> withoutUsers = new HashSet<>();
 
-    private Set<Endpoint> reported = Set.of();
+    private Set<StoreEndpoint> reported = Set.of();
     private long reviews;
 
     /**
@@ -59,7 +59,7 @@ public final class StoreGuard implements Admission {
     public StoreGuard(
             Vertx vertx,
             Upstream upstream,
-            List<Endpoint> join,
+            List<StoreEndpoint> join,
             UnaryOperator<Backend> asAgent,
             @Nullable Path savedAuthentication) {
         this.savedAuthentication = savedAuthentication;
@@ -70,7 +70,7 @@ public final class StoreGuard implements Admission {
     }
 
     @Override
-    public Future<Void> check(Endpoint endpoint, Backend connection) {
+    public Future<Void> check(StoreEndpoint endpoint, Backend connection) {
         Promise<Void> result = Promise.promise();
         context.runOnContext(v -> query(endpoint, connection)
                 .compose(
@@ -113,7 +113,7 @@ public final class StoreGuard implements Admission {
     }
 
     private boolean coversJoin(StoreView view) {
-        Stream<Endpoint> members = view.members().stream().flatMap(MemberDiscovery::clientEndpoints);
+        Stream<StoreEndpoint> members = view.members().stream().flatMap(MemberDiscovery::clientEndpoints);
         return Stream.concat(Stream.of(view.endpoint()), members).toList().containsAll(join);
     }
 
@@ -128,7 +128,7 @@ public final class StoreGuard implements Admission {
             choice.membersChanged(members);
             confirmed.values().retainAll(members.stream().map(Member::getID).toList());
             boolean all = ++reviews % REVIEWS_PER_ROUND == 0;
-            List<Endpoint> listed =
+            List<StoreEndpoint> listed =
                     members.stream().flatMap(MemberDiscovery::clientEndpoints).toList();
             if (all) {
                 confirmed.clear();
@@ -146,7 +146,7 @@ public final class StoreGuard implements Admission {
         });
     }
 
-    private void review(Endpoint endpoint) {
+    private void review(StoreEndpoint endpoint) {
         query(endpoint).onSuccess(view -> {
             if (choice.confirm(view) && !reported.contains(endpoint)) {
                 confirmed.put(endpoint, view.memberId());
@@ -186,7 +186,7 @@ public final class StoreGuard implements Admission {
     }
 
     private void report(StoreView chosen, List<StoreView> others, boolean responds) {
-        Set<Endpoint> endpoints = others.stream().map(StoreView::endpoint).collect(Collectors.toSet());
+        Set<StoreEndpoint> endpoints = others.stream().map(StoreView::endpoint).collect(Collectors.toSet());
         if (endpoints.equals(reported)) {
             return;
         }
@@ -213,12 +213,12 @@ public final class StoreGuard implements Admission {
                 others.stream().map(StoreView::toString).collect(Collectors.joining(", ")));
     }
 
-    private Future<StoreView> query(Endpoint endpoint) {
+    private Future<StoreView> query(StoreEndpoint endpoint) {
         return query(endpoint, upstream.unchecked(endpoint)).onComplete(done -> upstream.release(endpoint));
     }
 
     /** Completes on the loop of this guard, also if a login that another loop has started completes the calls. */
-    private Future<StoreView> query(Endpoint endpoint, Backend backend) {
+    private Future<StoreView> query(StoreEndpoint endpoint, Backend backend) {
         return VertxEventLoop.completeOn(context, StoreView.query(endpoint, asAgent.apply(backend)))
                 .compose(view -> requireUsers(view, backend).map(view));
     }

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.member.membership.ClusterIdentity;
+import dev.rollcall.agent.store.membership.ClusterIdentity;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.AuthStatusResponse;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListResponse;
@@ -21,10 +21,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** What one endpoint reports about its store. Needs no quorum. */
-record StoreView(Endpoint endpoint, StatusResponse status, List<Member> members) {
+record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> members) {
     private static final CallContext CONTEXT = CallContext.internal(false, 2_000);
 
-    static Future<StoreView> query(Endpoint endpoint, Backend backend) {
+    static Future<StoreView> query(StoreEndpoint endpoint, Backend backend) {
         Future<byte[]> status = backend.unary(EtcdMethod.STATUS, new byte[0], CONTEXT);
         Future<byte[]> members = backend.unary(EtcdMethod.MEMBER_LIST, new byte[0], CONTEXT);
         return Future.all(status, members)

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.Member;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -135,7 +135,7 @@ public final class UpstreamAddress {
 
     private static Stream<String> host(String url) {
         try {
-            return Stream.of(Endpoint.parse(url).host());
+            return Stream.of(StoreEndpoint.parse(url).host());
         } catch (IllegalArgumentException notHostAndPort) {
             return Stream.empty();
         }

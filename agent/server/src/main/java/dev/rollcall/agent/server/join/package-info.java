@@ -1,5 +1,5 @@
 /** Finds the members of a cluster, and the address at which they reach this agent. */
 @NullMarked
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import java.io.FileNotFoundException;
 import java.io.FileOutputStream;
@@ -13,13 +13,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Appends to a file, and opens it again after it was renamed or deleted, as by logrotate. Confined to its writer thread. */
-final class LogFile implements WritableByteChannel {
+final class LogOutputFile implements WritableByteChannel {
     private final Path path;
     private FileChannel channel;
     private @Nullable Object openedKey;
     private boolean betweenLines = true;
 
-    LogFile(Path path) throws FileNotFoundException {
+    LogOutputFile(Path path) throws FileNotFoundException {
         this.path = path;
         this.channel = open(path);
         this.openedKey = key();

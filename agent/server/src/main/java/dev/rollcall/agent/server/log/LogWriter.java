@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
@@ -9,8 +9,8 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import dev.rollcall.agent.config.LogFormat;
-import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.server.config.LogFormat;
+import dev.rollcall.agent.server.config.LogLevel;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import dev.rollcall.agent.api.http.AllowedMethods;
-import dev.rollcall.agent.api.http.ClientDisconnect;
-import dev.rollcall.agent.api.http.DiagnosticsRoutes;
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.consul.http.common.ConsulErrors;
-import dev.rollcall.agent.consul.http.common.ConsulResponse;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulErrors;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
+import dev.rollcall.agent.adapters.http.operator.DiagnosticsRoutes;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.ClientDisconnect;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.client.syntax.PlainText;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;

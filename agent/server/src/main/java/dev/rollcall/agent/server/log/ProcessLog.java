@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
@@ -58,7 +58,7 @@ public final class ProcessLog {
             return switch (output) {
                 case "stderr" -> new FileOutputStream(FileDescriptor.err).getChannel();
                 case "stdout" -> new FileOutputStream(FileDescriptor.out).getChannel();
-                default -> new LogFile(Path.of(output));
+                default -> new LogOutputFile(Path.of(output));
             };
         } catch (FileNotFoundException e) {
             throw new UncheckedIOException(e.getMessage(), e);

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

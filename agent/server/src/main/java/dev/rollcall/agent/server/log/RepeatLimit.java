@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;

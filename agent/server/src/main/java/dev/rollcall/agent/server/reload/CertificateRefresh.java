@@ -1,8 +1,8 @@
-package dev.rollcall.agent.reload;
+package dev.rollcall.agent.server.reload;
 
-import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.settings.WatchedFile;
 import io.vertx.core.Vertx;
 import java.util.List;
 

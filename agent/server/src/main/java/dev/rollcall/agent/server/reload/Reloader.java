@@ -1,10 +1,10 @@
-package dev.rollcall.agent.reload;
+package dev.rollcall.agent.server.reload;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
-import dev.rollcall.registry.local.Reconfiguration;
+import dev.rollcall.registry.core.register.ReloadResult;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -31,12 +31,12 @@ public final class Reloader {
     private final Vertx vertx;
     private final ServiceSource source;
     private volatile boolean failed;
-    private @Nullable Function<ServiceSource.Configured, Future<Reconfiguration>> registry;
+    private @Nullable Function<ServiceSource.Configured, Future<ReloadResult>> registry;
     private @Nullable Promise<Result> next;
     private boolean running;
 
     /** What a reload has changed, and the warnings about the files. */
-    public record Result(Reconfiguration services, List<String> warnings) {}
+    public record Result(ReloadResult services, List<String> warnings) {}
 
     public Reloader(Vertx vertx, ServiceSource source, Metrics metrics) {
         this.vertx = vertx;
@@ -46,7 +46,7 @@ public final class Reloader {
     }
 
     /** @param apply replaces the configured services, or fails and changes nothing */
-    public synchronized void start(Function<ServiceSource.Configured, Future<Reconfiguration>> apply) {
+    public synchronized void start(Function<ServiceSource.Configured, Future<ReloadResult>> apply) {
         registry = apply;
         runNext();
     }
@@ -84,7 +84,7 @@ public final class Reloader {
 
     private synchronized void runNext() {
         Promise<Result> promise = next;
-        Function<ServiceSource.Configured, Future<Reconfiguration>> apply = registry;
+        Function<ServiceSource.Configured, Future<ReloadResult>> apply = registry;
         if (running || promise == null || apply == null) {
             return;
         }
@@ -119,7 +119,7 @@ public final class Reloader {
             return;
         }
         result.warnings().forEach(warning -> log.warn("reload: {}", warning));
-        Reconfiguration services = result.services();
+        ReloadResult services = result.services();
         log.info(
                 "reloaded: added {}, changed {}, removed {}", services.added(), services.changed(), services.removed());
     }

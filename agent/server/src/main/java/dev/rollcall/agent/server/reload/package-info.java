@@ -1,5 +1,5 @@
 /** Reads the services files again while the agent runs. */
 @NullMarked
-package dev.rollcall.agent.reload;
+package dev.rollcall.agent.server.reload;
 
 import org.jspecify.annotations.NullMarked;

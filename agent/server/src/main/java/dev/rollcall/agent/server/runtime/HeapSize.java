@@ -1,9 +1,9 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
-import dev.rollcall.common.heap.PauseLimit;
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.heap.PauseLimit;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.util.concurrent.TimeUnit;

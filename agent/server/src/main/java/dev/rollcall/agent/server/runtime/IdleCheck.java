@@ -1,4 +1,4 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import io.vertx.core.Vertx;
 import java.lang.management.GarbageCollectorMXBean;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalService;
-import dev.rollcall.registry.local.RegistrationState;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalService;
+import dev.rollcall.registry.core.register.RegistrationState;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.settings.GoDuration;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;

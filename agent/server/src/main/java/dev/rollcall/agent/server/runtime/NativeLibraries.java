@@ -1,4 +1,4 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;

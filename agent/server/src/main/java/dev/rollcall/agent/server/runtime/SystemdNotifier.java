@@ -1,4 +1,4 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;

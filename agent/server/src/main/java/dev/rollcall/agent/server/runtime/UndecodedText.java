@@ -1,4 +1,4 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

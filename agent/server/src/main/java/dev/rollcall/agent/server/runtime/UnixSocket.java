@@ -1,6 +1,6 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
-import dev.rollcall.agent.member.api.StartException;
+import dev.rollcall.agent.store.port.StartException;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import io.vertx.core.spi.ExecutorServiceFactory;
 import java.util.concurrent.ExecutorService;

@@ -1,5 +1,5 @@
 /** Adapts the process to its JVM and operating system: heap size, text encoding, systemd. */
 @NullMarked
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import org.jspecify.annotations.NullMarked;

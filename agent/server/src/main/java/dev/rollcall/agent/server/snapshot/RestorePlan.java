@@ -1,7 +1,7 @@
-package dev.rollcall.agent.snapshot;
+package dev.rollcall.agent.server.snapshot;
 
-import dev.rollcall.agent.config.flags.RestoreFlags;
-import dev.rollcall.agent.member.membership.InitialCluster;
+import dev.rollcall.agent.server.config.flags.RestoreFlags;
+import dev.rollcall.agent.store.membership.InitialCluster;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.sqlite.RevisionBump;
 import dev.rollcall.storage.sqlite.SavedSnapshot;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.snapshot;
+package dev.rollcall.agent.server.snapshot;
 
-import dev.rollcall.agent.base.Booleans;
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.config.flags.RestoreFlags;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.agent.server.config.flags.RestoreFlags;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.platform.settings.Booleans;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
-import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.storage.etcd.ReadProgress;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
 import dev.rollcall.storage.sqlite.MemberIdentity;
@@ -170,7 +170,7 @@ public final class SnapshotFiles {
     }
 
     private static int execute(
-            boolean status, List<String> words, Progress progress, PrintStream out, PrintStream err) {
+            boolean status, List<String> words, ReadProgress progress, PrintStream out, PrintStream err) {
         try {
             out.append((status ? status(words, progress, err) : restore(words, progress, err)) + "\n");
             return 0;
@@ -188,7 +188,7 @@ public final class SnapshotFiles {
         return 1;
     }
 
-    private static String status(List<String> words, Progress progress, PrintStream err)
+    private static String status(List<String> words, ReadProgress progress, PrintStream err)
             throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, STATUS_FLAGS, Set.of());
         @Nullable String format = null;
@@ -241,7 +241,7 @@ public final class SnapshotFiles {
         }
     }
 
-    private static String restore(List<String> words, Progress progress, PrintStream err)
+    private static String restore(List<String> words, ReadProgress progress, PrintStream err)
             throws ConfigException, IOException {
         Arguments arguments = Arguments.parse(words, RESTORE_FLAGS, SWITCHES);
         RestorePlan.Bump bump = arguments.takeBump();

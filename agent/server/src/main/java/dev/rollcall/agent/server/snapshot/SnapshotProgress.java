@@ -1,7 +1,7 @@
-package dev.rollcall.agent.snapshot;
+package dev.rollcall.agent.server.snapshot;
 
-import dev.rollcall.agent.base.Interruption;
-import dev.rollcall.storage.etcd.Progress;
+import dev.rollcall.registry.platform.process.Interruption;
+import dev.rollcall.storage.etcd.ReadProgress;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Prints the progress of a snapshot command once a second. After SIGINT or SIGTERM it aborts the command, and delays the exit
  * until the command has deleted its files.
  */
-final class SnapshotProgress implements Progress, AutoCloseable {
+final class SnapshotProgress implements ReadProgress, AutoCloseable {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final PrintStream err;

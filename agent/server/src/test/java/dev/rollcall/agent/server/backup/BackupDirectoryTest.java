@@ -1,11 +1,11 @@
-package dev.rollcall.agent.backup;
+package dev.rollcall.agent.server.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.store.port.StateSnapshots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

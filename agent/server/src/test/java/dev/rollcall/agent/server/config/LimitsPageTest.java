@@ -1,9 +1,9 @@
-package dev.rollcall.agent.config;
+package dev.rollcall.agent.server.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.config.flags.Flag;
+import dev.rollcall.agent.server.config.flags.Flag;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class LimitsPageTest {
     void namedTestsExist() throws IOException {
         Set<String> named = named("`([A-Za-z]+(?:Test|IT))`");
         assertTrue(named.size() > 10, named::toString);
-        try (Stream<Path> files = Files.walk(ROOT, 12)) {
+        try (Stream<Path> files = Files.walk(ROOT, 16)) {
             files.filter(file -> file.toString().contains("/src/test/java/"))
                     .map(file -> file.getFileName().toString().replace(".java", ""))
                     .forEach(named::remove);

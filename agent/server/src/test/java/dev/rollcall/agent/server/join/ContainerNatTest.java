@@ -1,4 +1,4 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

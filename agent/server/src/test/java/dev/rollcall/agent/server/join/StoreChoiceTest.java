@@ -1,12 +1,12 @@
-package dev.rollcall.agent.join;
+package dev.rollcall.agent.server.join;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.member.membership.ClusterIdentity;
+import dev.rollcall.agent.store.membership.ClusterIdentity;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.StatusResponse;
@@ -116,7 +116,7 @@ class StoreChoiceTest {
                 .setRevision(revision)
                 .build();
         return new StoreView(
-                new Endpoint("n" + members[0], 2379),
+                new StoreEndpoint("n" + members[0], 2379),
                 StatusResponse.newBuilder()
                         .setHeader(StoreIds.with(header, storeId))
                         .setLeader(members[0])

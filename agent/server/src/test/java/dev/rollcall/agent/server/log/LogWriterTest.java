@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

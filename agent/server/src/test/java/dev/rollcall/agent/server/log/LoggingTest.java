@@ -1,12 +1,12 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.LoggerContext;
-import dev.rollcall.agent.config.LogFormat;
-import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.server.config.LogFormat;
+import dev.rollcall.agent.server.config.LogLevel;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

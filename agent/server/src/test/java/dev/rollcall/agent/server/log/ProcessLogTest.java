@@ -1,4 +1,4 @@
-package dev.rollcall.agent.log;
+package dev.rollcall.agent.server.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -37,7 +37,7 @@ class ProcessLogTest {
     @Test
     void followsRotatedFile(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("agent.log");
-        try (LogFile log = new LogFile(file)) {
+        try (LogOutputFile log = new LogOutputFile(file)) {
             log.write(StandardCharsets.UTF_8.encode("one"));
             Path rotated = Files.move(file, directory.resolve("agent.log.1"));
             log.write(StandardCharsets.UTF_8.encode(" line\n"));

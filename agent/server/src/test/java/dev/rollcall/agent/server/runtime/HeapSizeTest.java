@@ -1,10 +1,10 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.heap.HeapPool;
-import dev.rollcall.common.heap.PauseLimit;
+import dev.rollcall.registry.platform.heap.HeapPool;
+import dev.rollcall.registry.platform.heap.PauseLimit;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;

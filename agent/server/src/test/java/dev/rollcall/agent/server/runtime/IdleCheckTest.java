@@ -1,4 +1,4 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

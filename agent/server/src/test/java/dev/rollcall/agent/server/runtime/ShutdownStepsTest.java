@@ -1,10 +1,10 @@
-package dev.rollcall.agent.runtime;
+package dev.rollcall.agent.server.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.runtime.ShutdownSteps.Step;
+import dev.rollcall.agent.server.config.flags.ConfigLoader;
+import dev.rollcall.agent.server.runtime.ShutdownSteps.Step;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

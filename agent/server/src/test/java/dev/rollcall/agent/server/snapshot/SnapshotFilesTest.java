@@ -1,4 +1,4 @@
-package dev.rollcall.agent.snapshot;
+package dev.rollcall.agent.server.snapshot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;

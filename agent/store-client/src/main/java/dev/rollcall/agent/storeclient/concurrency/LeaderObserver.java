@@ -1,10 +1,10 @@
-package dev.rollcall.agent.api.concurrency;
+package dev.rollcall.agent.storeclient.concurrency;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaderRequest;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.apply;
+package dev.rollcall.agent.store.apply;
 
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.RevisionNotifier;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.store.port.RevisionNotifier;
 import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.sqlite.ProgressFile;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.apply;
+package dev.rollcall.agent.store.apply;
 
-import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.store.port.MemberConfig.AutoCompaction;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.store.port.Proposer;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.apply.CommandKind;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.autopilot;
+package dev.rollcall.agent.store.autopilot;
 
-import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.autopilot;
+package dev.rollcall.agent.store.autopilot;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.raft.core.ProgressState;
 import dev.rollcall.raft.core.RaftStatus;
 import dev.rollcall.raft.core.Role;

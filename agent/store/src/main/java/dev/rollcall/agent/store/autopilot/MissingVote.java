@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.autopilot;
+package dev.rollcall.agent.store.autopilot;
 
-import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.Member;
 import java.util.List;
 import java.util.Set;

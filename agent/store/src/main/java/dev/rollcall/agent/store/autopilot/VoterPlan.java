@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.autopilot;
+package dev.rollcall.agent.store.autopilot;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import java.util.ArrayList;

@@ -1,5 +1,5 @@
 /** Autopilot: the leader keeps the wanted number of voters. */
 @NullMarked
-package dev.rollcall.agent.member.autopilot;
+package dev.rollcall.agent.store.autopilot;
 
 import org.jspecify.annotations.NullMarked;

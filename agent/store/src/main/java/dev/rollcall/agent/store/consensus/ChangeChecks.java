@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
-import dev.rollcall.agent.member.autopilot.Autopilot;
+import dev.rollcall.agent.store.autopilot.Autopilot;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;

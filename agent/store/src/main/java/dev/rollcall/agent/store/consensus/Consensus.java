@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.member.peer.PeerTransport;
+import dev.rollcall.agent.store.metrics.MemberEvents;
+import dev.rollcall.agent.store.peer.PeerTransport;
+import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.Membership;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
-import dev.rollcall.agent.member.api.LeaderMover;
-import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.store.port.LeaderMover;
+import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;

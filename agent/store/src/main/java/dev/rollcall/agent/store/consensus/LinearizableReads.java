@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.api.ReadIndex;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.store.port.ReadIndex;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;

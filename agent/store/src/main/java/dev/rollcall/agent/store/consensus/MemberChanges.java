@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.metrics.MemberEvents;
 import dev.rollcall.raft.core.ChangeResult;
 import dev.rollcall.raft.core.MembershipChange;
 import dev.rollcall.raft.driver.RaftDriver;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberPromoteRequest;
 import dev.rollcall.storage.api.MemberRemoveRequest;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.CommandResult;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.agent.member.peer.PeerCalls;
-import dev.rollcall.agent.member.peer.message.Forward;
-import dev.rollcall.agent.member.peer.message.ForwardRefusal;
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.PeerCalls;
+import dev.rollcall.agent.store.peer.message.Forward;
+import dev.rollcall.agent.store.peer.message.ForwardRefusal;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.store.port.Proposer;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.EtcdError;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
-import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.store.port.MemberRuntime;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,5 +1,5 @@
 /** The raft thread, proposals and linearizable reads. */
 @NullMarked
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.disk;
+package dev.rollcall.agent.store.disk;
 
-import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.metrics.MemberEvents;
+import dev.rollcall.agent.store.port.StateSnapshots;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.sqlite.DamagedFileException;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;
 import dev.rollcall.storage.sqlite.StateCopy;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.disk;
+package dev.rollcall.agent.store.disk;
 
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.consensus.Consensus;
-import dev.rollcall.agent.member.consensus.RaftComponent;
-import dev.rollcall.agent.member.membership.MemberFiles;
+import dev.rollcall.agent.store.consensus.Consensus;
+import dev.rollcall.agent.store.consensus.RaftComponent;
+import dev.rollcall.agent.store.membership.MemberFiles;
+import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.raft.core.RaftStatus;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import dev.rollcall.storage.sqlite.SqliteSnapshots;

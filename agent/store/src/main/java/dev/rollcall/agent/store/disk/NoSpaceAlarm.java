@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.disk;
+package dev.rollcall.agent.store.disk;
 
-import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.store.port.Proposer;
 import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.apply.AlarmTable;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.disk;
+package dev.rollcall.agent.store.disk;
 
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.store.port.Proposer;
+import dev.rollcall.agent.store.port.StateSnapshots;
 import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.apply.AlarmTable;

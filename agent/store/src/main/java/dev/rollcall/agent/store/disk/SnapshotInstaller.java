@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.disk;
+package dev.rollcall.agent.store.disk;
 
-import dev.rollcall.agent.member.apply.ApplyLoop;
-import dev.rollcall.agent.member.consensus.Fatal;
-import dev.rollcall.agent.member.membership.MemberFiles;
+import dev.rollcall.agent.store.apply.ApplyLoop;
+import dev.rollcall.agent.store.consensus.Fatal;
+import dev.rollcall.agent.store.membership.MemberFiles;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.storage.apply.StateBatch;
 import dev.rollcall.storage.sqlite.Checkpointer;

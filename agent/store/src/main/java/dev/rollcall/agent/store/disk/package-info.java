@@ -1,5 +1,5 @@
 /** Snapshots, log truncation and disk space. */
 @NullMarked
-package dev.rollcall.agent.member.disk;
+package dev.rollcall.agent.store.disk;
 
 import org.jspecify.annotations.NullMarked;

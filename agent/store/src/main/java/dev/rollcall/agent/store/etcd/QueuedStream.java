@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
-import dev.rollcall.agent.base.Failures;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.member.etcd.common.OpenStreams;
-import dev.rollcall.agent.member.etcd.common.ServedStream;
+import dev.rollcall.agent.store.etcd.serving.OpenStreams;
+import dev.rollcall.agent.store.etcd.serving.ServedStream;
+import dev.rollcall.agent.transport.call.Failures;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;

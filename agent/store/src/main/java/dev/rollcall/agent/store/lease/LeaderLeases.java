@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.lease;
+package dev.rollcall.agent.store.lease;
 
-import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch;
-import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Kind;
-import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch.Request;
-import dev.rollcall.agent.member.peer.message.LeaseRenewalResult;
+import dev.rollcall.agent.store.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.store.peer.message.LeaseRenewalBatch.Kind;
+import dev.rollcall.agent.store.peer.message.LeaseRenewalBatch.Request;
+import dev.rollcall.agent.store.peer.message.LeaseRenewalResult;
+import dev.rollcall.agent.store.port.LeaseClock;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.lease.LeaseExpiry;

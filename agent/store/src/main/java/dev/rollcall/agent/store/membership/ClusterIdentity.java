@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

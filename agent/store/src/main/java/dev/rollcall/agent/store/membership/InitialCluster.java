@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.StartException;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.MemberIdentity;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
+import dev.rollcall.storage.files.Sha256;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

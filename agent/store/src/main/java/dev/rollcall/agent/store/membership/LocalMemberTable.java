@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.consensus.LinearizableReads;
-import dev.rollcall.agent.member.peer.ClusterInfo;
-import dev.rollcall.agent.member.peer.LocalMembers;
+import dev.rollcall.agent.store.consensus.LinearizableReads;
+import dev.rollcall.agent.store.peer.ClusterInfo;
+import dev.rollcall.agent.store.peer.LocalMembers;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
 import io.vertx.core.Future;

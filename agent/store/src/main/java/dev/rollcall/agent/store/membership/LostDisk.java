@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,17 +1,17 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.MemberRemovedException;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.peer.ClusterInfo;
-import dev.rollcall.agent.member.peer.PeerPortHolder;
-import dev.rollcall.common.heap.FreeHeap;
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.agent.store.peer.ClusterInfo;
+import dev.rollcall.agent.store.peer.PeerPortHolder;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.MemberRemovedException;
+import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
 import dev.rollcall.raft.core.RecoveredLog;
+import dev.rollcall.registry.platform.heap.FreeHeap;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.Command;
 import dev.rollcall.storage.apply.CommandKind;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.agent.member.api.ReadIndex;
-import dev.rollcall.agent.member.peer.Peers;
+import dev.rollcall.agent.store.peer.Peers;
+import dev.rollcall.agent.store.port.Proposer;
+import dev.rollcall.agent.store.port.ReadIndex;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.apply.CommandKind;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.member.metrics.MemberEvents;
+import dev.rollcall.agent.store.metrics.MemberEvents;
 import dev.rollcall.storage.sqlite.SqliteLog;
 import io.vertx.core.Vertx;
 import java.util.concurrent.Executors;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.net.HostResolver;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostAddress;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.sqlite.AddressFile;
 import dev.rollcall.storage.sqlite.AddressFile.Assignment;
 import io.netty.util.NetUtil;

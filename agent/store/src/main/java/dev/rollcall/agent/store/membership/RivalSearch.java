@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.peer.ClusterInfo;
-import dev.rollcall.agent.member.peer.ClusterInfoRequest;
-import dev.rollcall.agent.member.peer.PeerPortHolder;
-import dev.rollcall.agent.member.peer.PeerTls;
+import dev.rollcall.agent.store.peer.ClusterInfo;
+import dev.rollcall.agent.store.peer.ClusterInfoRequest;
+import dev.rollcall.agent.store.peer.PeerPortHolder;
+import dev.rollcall.agent.store.peer.PeerTls;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.SocketException;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
-import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.storage.apply.StateImage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;

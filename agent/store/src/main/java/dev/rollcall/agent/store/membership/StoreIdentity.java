@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.SqliteLog;

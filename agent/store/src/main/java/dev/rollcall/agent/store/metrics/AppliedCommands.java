@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.metrics;
+package dev.rollcall.agent.store.metrics;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Histogram;
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Histogram;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.apply.CommandKind;
 import java.util.EnumMap;
 import java.util.Map;

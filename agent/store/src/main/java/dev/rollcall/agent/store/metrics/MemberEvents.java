@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.metrics;
+package dev.rollcall.agent.store.metrics;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Gauge;
-import dev.rollcall.agent.base.metrics.Histogram;
-import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Gauge;
+import dev.rollcall.registry.platform.metrics.Histogram;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.concurrent.TimeUnit;

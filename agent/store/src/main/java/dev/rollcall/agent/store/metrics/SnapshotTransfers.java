@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.metrics;
+package dev.rollcall.agent.store.metrics;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Gauge;
-import dev.rollcall.agent.base.metrics.Histogram;
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Gauge;
+import dev.rollcall.registry.platform.metrics.Histogram;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import java.util.function.LongFunction;
 
 /** Metrics of snapshots sent to other members or received from them. Thread-safe. */

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.member.peer.message.FrameType;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRow;
 import io.vertx.core.buffer.Buffer;
 import java.io.IOException;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.peer.message.StreamKind;
+import dev.rollcall.agent.store.peer.message.StreamKind;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
 import java.util.List;

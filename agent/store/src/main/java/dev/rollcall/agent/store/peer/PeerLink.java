@@ -1,11 +1,11 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.member.peer.message.FrameType;
-import dev.rollcall.agent.member.peer.message.StreamKind;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.message.StreamKind;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.netty.channel.ConnectTimeoutException;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;

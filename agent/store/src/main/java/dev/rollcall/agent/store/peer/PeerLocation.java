@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.base.HttpUrl;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.buffer.Buffer;
 import java.util.List;
 

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

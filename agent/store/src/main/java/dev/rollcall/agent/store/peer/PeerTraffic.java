@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 /**
  * Traffic with one peer since its URLs last changed.

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 /** Sends consensus messages to peers, or drops them. Raft repeats what is necessary. Any thread. */
 public interface PeerTransport {

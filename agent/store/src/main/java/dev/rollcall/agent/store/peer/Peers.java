@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.base.net.ListenerSet;
-import dev.rollcall.agent.member.peer.message.FrameType;
-import dev.rollcall.agent.member.peer.message.StreamKind;
-import dev.rollcall.agent.tls.FullHandshakes;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.message.StreamKind;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.net.ListenerSet;
+import dev.rollcall.agent.transport.tls.FullHandshakes;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,5 +1,5 @@
 /** Connections between members: handshake, framing with checksums, one TCP connection for each stream and direction. */
 @NullMarked
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import org.jspecify.annotations.NullMarked;

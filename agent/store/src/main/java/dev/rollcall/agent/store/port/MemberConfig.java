@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.registry.platform.settings.WatchedFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
 import dev.rollcall.raft.core.SoftState;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
 import dev.rollcall.storage.apply.CommandKind;
 

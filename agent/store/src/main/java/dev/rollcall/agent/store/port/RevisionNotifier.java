@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
 /** Notifies listeners of new store revisions. */
 public interface RevisionNotifier {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
 /**
  * Thrown if the agent cannot start with its configuration. The message is one line and tells the operator what to do.

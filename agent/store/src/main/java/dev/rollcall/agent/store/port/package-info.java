@@ -1,5 +1,5 @@
 /** Interfaces of a member for the services above it. */
 @NullMarked
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.apply;
+package dev.rollcall.agent.store.apply;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.IdleMemberInfo;
-import dev.rollcall.agent.member.etcd.EmptyStateImage;
+import dev.rollcall.agent.store.IdleMemberInfo;
+import dev.rollcall.agent.store.etcd.EmptyStateImage;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.apply.ReplicatedState;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.apply;
+package dev.rollcall.agent.store.apply;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
-import dev.rollcall.agent.member.etcd.FakeMember;
+import dev.rollcall.agent.store.etcd.FakeMember;
+import dev.rollcall.agent.store.port.MemberConfig.AutoCompaction;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.api.PutRequest;

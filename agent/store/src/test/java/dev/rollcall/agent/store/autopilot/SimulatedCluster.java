@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.autopilot;
+package dev.rollcall.agent.store.autopilot;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.NoMemberEvents;
-import dev.rollcall.agent.member.api.TestRuntime;
-import dev.rollcall.agent.member.metrics.MemberEvents;
+import dev.rollcall.agent.store.metrics.MemberEvents;
+import dev.rollcall.agent.store.port.NoMemberEvents;
+import dev.rollcall.agent.store.port.TestRuntime;
 import dev.rollcall.raft.core.Message;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

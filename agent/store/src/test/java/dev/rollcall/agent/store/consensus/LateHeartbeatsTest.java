@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.member.IdleMemberInfo;
-import dev.rollcall.agent.member.api.TestRuntime;
-import dev.rollcall.agent.member.peer.PeerCalls;
-import dev.rollcall.agent.member.peer.message.Forward;
-import dev.rollcall.agent.member.peer.message.ForwardRefusal;
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.IdleMemberInfo;
+import dev.rollcall.agent.store.peer.PeerCalls;
+import dev.rollcall.agent.store.peer.message.Forward;
+import dev.rollcall.agent.store.peer.message.ForwardRefusal;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.store.port.TestRuntime;
 import dev.rollcall.raft.core.ProposeResult;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;

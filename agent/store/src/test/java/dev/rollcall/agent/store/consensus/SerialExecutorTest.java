@@ -1,11 +1,11 @@
-package dev.rollcall.agent.member.consensus;
+package dev.rollcall.agent.store.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.TestRuntime;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.store.port.TestRuntime;
+import dev.rollcall.client.fixture.Await;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.row.StateMeta;

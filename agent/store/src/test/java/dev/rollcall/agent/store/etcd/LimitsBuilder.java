@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
 
 /** Creates limits that differ from the defaults. The methods set the components of the same name. */
 public final class LimitsBuilder {

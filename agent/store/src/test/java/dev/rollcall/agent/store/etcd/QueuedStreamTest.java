@@ -1,11 +1,11 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.assertError;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.assertError;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.member.etcd.common.OpenStreams;
+import dev.rollcall.agent.store.etcd.serving.OpenStreams;
+import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Promise;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.rollcall.client.fixture.RetainedHeap;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.EntryKind;
-import dev.rollcall.registry.fixture.RetainedHeap;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.LeaseGrantRequest;

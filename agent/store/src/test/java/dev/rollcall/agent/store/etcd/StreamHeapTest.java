@@ -1,14 +1,14 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.RetainedHeap;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.WatchCancelRequest;
 import dev.rollcall.storage.api.WatchCreateRequest;

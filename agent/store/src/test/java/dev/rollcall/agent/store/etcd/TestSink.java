@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd;
+package dev.rollcall.agent.store.etcd;
 
-import dev.rollcall.agent.call.StreamSink;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdException;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.member.lease;
+package dev.rollcall.agent.store.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.TestRuntime;
-import dev.rollcall.agent.member.consensus.LinearizableReads;
-import dev.rollcall.agent.member.consensus.ScriptedRaft;
-import dev.rollcall.agent.member.peer.message.LeaseRenewalBatch;
-import dev.rollcall.agent.member.peer.message.LeaseRenewalResult;
+import dev.rollcall.agent.store.consensus.LinearizableReads;
+import dev.rollcall.agent.store.consensus.ScriptedRaft;
+import dev.rollcall.agent.store.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.store.peer.message.LeaseRenewalResult;
+import dev.rollcall.agent.store.port.TestRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.lease.LeaseTable;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.member.peer.ClusterInfo;
+import dev.rollcall.agent.store.peer.ClusterInfo;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.StartException;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;

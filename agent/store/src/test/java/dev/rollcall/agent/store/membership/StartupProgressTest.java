@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.membership;
+package dev.rollcall.agent.store.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.rollcall.agent.member.IdleMemberInfo;
-import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.store.IdleMemberInfo;
+import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.storage.apply.StateImage;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.raft.codec.MessageCodec;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;

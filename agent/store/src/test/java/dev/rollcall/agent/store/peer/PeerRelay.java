@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
 import java.util.ArrayDeque;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,18 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.member.peer.message.FrameType;
-import dev.rollcall.agent.tls.CertificateAuthority.Use;
-import dev.rollcall.agent.tls.CertificateAuthority.Validity;
-import dev.rollcall.agent.tls.CertificateDirectory;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.store.peer.message.FrameType;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
+import dev.rollcall.agent.transport.tls.CertificateDirectory;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
+import dev.rollcall.client.fixture.TcpKeepAlive;
 import dev.rollcall.raft.driver.DirectoryId;
 import dev.rollcall.raft.driver.HandshakeIdentity;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
-import dev.rollcall.registry.fixture.TcpKeepAlive;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
 import io.vertx.core.Future;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

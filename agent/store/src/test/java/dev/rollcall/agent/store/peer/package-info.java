@@ -1,5 +1,5 @@
 /** Tests of peer connections over real sockets. */
 @NullMarked
-package dev.rollcall.agent.member.peer;
+package dev.rollcall.agent.store.peer;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.api;
+package dev.rollcall.agent.store.port;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.member.metrics.MemberEvents;
+import dev.rollcall.agent.store.metrics.MemberEvents;
+import dev.rollcall.registry.platform.metrics.Metrics;
 
 /** Records the events of a member in metrics that the test does not read. */
 public final class NoMemberEvents extends MemberEvents {

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.sim.Simulation.SECOND;
+import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.PartsReceiver;
-import dev.rollcall.agent.member.api.Proposer;
+import dev.rollcall.agent.store.port.Proposer;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PartsReceiver;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.apply.Command;
 import io.vertx.core.Future;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
 
-import dev.rollcall.agent.base.store.PrivateField;
+import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.WatchCreateRequest;

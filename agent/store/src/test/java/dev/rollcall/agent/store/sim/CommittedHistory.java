@@ -1,6 +1,6 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
 
 import com.google.protobuf.Message;
 import dev.rollcall.raft.core.Entry;

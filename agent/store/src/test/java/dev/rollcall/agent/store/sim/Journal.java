@@ -1,4 +1,4 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseRevokeRequest;

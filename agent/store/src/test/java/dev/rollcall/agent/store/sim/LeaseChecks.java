@@ -1,6 +1,6 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.sim.Simulation.SECOND;
+import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveResponse;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseRevokeRequest;

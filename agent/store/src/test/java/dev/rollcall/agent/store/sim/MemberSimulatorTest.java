@@ -1,4 +1,4 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.sim.Simulation.SECOND;
+import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.raft.core.Membership;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmType;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
 /** What a run counts. The pinned seeds reach each of these. */
 enum Seen {

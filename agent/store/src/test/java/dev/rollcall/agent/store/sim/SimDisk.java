@@ -1,7 +1,7 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import dev.rollcall.agent.member.apply.ApplyLoop;
-import dev.rollcall.agent.member.consensus.RaftComponent;
+import dev.rollcall.agent.store.apply.ApplyLoop;
+import dev.rollcall.agent.store.consensus.RaftComponent;
 import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.LogStore;

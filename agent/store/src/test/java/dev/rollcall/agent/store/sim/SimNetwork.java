@@ -1,9 +1,9 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import dev.rollcall.agent.member.peer.PeerCalls;
-import dev.rollcall.agent.member.peer.PeerEvents;
-import dev.rollcall.agent.member.peer.PeerTransport;
-import dev.rollcall.agent.member.peer.message.FrameType;
+import dev.rollcall.agent.store.peer.PeerCalls;
+import dev.rollcall.agent.store.peer.PeerEvents;
+import dev.rollcall.agent.store.peer.PeerTransport;
+import dev.rollcall.agent.store.peer.message.FrameType;
 import io.vertx.core.buffer.Buffer;
 import java.util.EnumMap;
 import java.util.HashMap;

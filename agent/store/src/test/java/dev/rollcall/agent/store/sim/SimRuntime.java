@@ -1,6 +1,6 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.raft.sim.Timeline;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.SnapshotStore;

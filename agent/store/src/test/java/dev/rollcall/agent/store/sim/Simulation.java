@@ -1,4 +1,4 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
 import dev.rollcall.raft.sim.Timeline;
 import dev.rollcall.storage.apply.MemoryStateFile;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.sim;
+package dev.rollcall.agent.store.sim;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
-import static dev.rollcall.agent.sim.Simulation.SECOND;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.WatchCancelRequest;
 import dev.rollcall.storage.api.WatchProgressRequest;
 import dev.rollcall.storage.api.WatchRequest;

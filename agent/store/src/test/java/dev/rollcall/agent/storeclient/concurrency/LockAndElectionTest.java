@@ -1,23 +1,23 @@
-package dev.rollcall.agent.api.concurrency;
+package dev.rollcall.agent.storeclient.concurrency;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.member.etcd.FakeMember;
-import dev.rollcall.agent.member.etcd.LimitsBuilder;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
-import dev.rollcall.agent.member.etcd.TestSink;
+import dev.rollcall.agent.store.etcd.FakeMember;
+import dev.rollcall.agent.store.etcd.LimitsBuilder;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.etcd.TestSink;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
-import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.CampaignRequest;
 import dev.rollcall.storage.api.CampaignResponse;
 import dev.rollcall.storage.api.CompactionRequest;

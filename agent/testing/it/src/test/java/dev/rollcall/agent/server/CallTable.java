@@ -1,4 +1,4 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent;
+package dev.rollcall.agent.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.http.gateway.GatewayCases;
-import dev.rollcall.agent.process.RealEtcd;
+import dev.rollcall.agent.store.etcd.json.GatewayCases;
+import dev.rollcall.agent.testing.it.RealEtcd;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.transport.call;
 
-import dev.rollcall.agent.tls.CertificateNames;
+import dev.rollcall.agent.transport.tls.CertificateNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.vertx.core.http.HttpHeaders;

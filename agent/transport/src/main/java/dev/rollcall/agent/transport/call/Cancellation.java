@@ -1,4 +1,4 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.transport.call;
 
 /** Tells a backend that the client no longer waits for a response. */
 @FunctionalInterface

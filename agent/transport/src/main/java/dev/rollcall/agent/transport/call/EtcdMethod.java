@@ -1,4 +1,4 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.transport.call;
 
 /** The methods of the etcd v3 API that an agent supports, and those that Rollcall adds. */
 public enum EtcdMethod {

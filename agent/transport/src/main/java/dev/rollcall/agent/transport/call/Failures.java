@@ -1,7 +1,7 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.agent.transport.call;
 
-import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.agent.transport.call;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Future;
 
 /** Parses request messages. */

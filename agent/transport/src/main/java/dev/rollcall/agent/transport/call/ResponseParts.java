@@ -1,4 +1,4 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.transport.call;
 
 import io.vertx.core.Future;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.store;
+package dev.rollcall.agent.transport.call;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;

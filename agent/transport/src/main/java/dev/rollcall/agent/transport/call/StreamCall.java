@@ -1,4 +1,4 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.transport.call;
 
 /** The request side of a stream. Confined to the event loop that opened it. */
 public interface StreamCall {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.call;
+package dev.rollcall.agent.transport.call;
 
 import dev.rollcall.storage.api.EtcdException;
 import org.jspecify.annotations.Nullable;

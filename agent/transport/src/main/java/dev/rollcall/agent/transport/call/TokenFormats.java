@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.store;
+package dev.rollcall.agent.transport.call;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.channel;
+package dev.rollcall.agent.transport.channel;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 import static io.netty.handler.codec.http2.Http2CodecUtil.FRAME_HEADER_LENGTH;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.base.channel;
+package dev.rollcall.agent.transport.channel;
 
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoopGroup;
@@ -36,18 +36,18 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /** Opens a connection; completes when the server's SETTINGS frame has arrived. The caller sets the timeout. */
-    public CompletableFuture<GrpcChannel> connect(Target endpoint) {
+    public CompletableFuture<GrpcChannel> connect(GrpcTarget endpoint) {
         return connect(endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready, null));
     }
 
     /** Opens a connection that never sends WINDOW_UPDATE, so that responses beyond this stream window wait in the server. */
-    public CompletableFuture<GrpcChannel> connectWithFixedWindow(Target endpoint, int windowBytes) {
+    public CompletableFuture<GrpcChannel> connectWithFixedWindow(GrpcTarget endpoint, int windowBytes) {
         return connect(
                 endpoint, (channel, ready) -> new GrpcChannel(channel, endpoint.authority(), ready, windowBytes));
     }
 
     /** @param protocol runs on the event loop before the first read; adds its handlers and completes the future */
-    public <T> CompletableFuture<T> connect(Target endpoint, BiConsumer<Channel, CompletableFuture<T>> protocol) {
+    public <T> CompletableFuture<T> connect(GrpcTarget endpoint, BiConsumer<Channel, CompletableFuture<T>> protocol) {
         CompletableFuture<T> ready = new CompletableFuture<>();
         InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
         Channel channel = channels.newChannel();

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.base.channel;
+package dev.rollcall.agent.transport.channel;
 
 /** A server that a {@link GrpcClient} connects to. */
-public interface Target {
+public interface GrpcTarget {
     String host();
 
     int port();

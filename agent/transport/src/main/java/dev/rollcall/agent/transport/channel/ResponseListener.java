@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.channel;
+package dev.rollcall.agent.transport.channel;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Headers;

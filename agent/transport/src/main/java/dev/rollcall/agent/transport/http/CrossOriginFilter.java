@@ -1,6 +1,6 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.agent.api.http.RequestFailures.ErrorResponse;
+import dev.rollcall.agent.transport.http.RequestFailures.ErrorResponse;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.base.Booleans;
-import dev.rollcall.agent.base.Spelling;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.platform.settings.Booleans;
+import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.MultiMap;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;

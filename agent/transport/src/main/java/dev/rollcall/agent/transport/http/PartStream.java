@@ -1,6 +1,6 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.agent.api.http.body.PacedResponse;
+import dev.rollcall.agent.transport.http.body.PacedResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

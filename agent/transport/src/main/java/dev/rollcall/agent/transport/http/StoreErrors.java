@@ -1,8 +1,8 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Maps errors of the store to HTTP statuses, for all routes but those of the JSON gateway, which has etcd's statuses. */

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.base.net;
+package dev.rollcall.agent.transport.net;
 
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.net;
+package dev.rollcall.agent.transport.net;
 
 import java.io.IOException;
 import java.net.UnknownHostException;

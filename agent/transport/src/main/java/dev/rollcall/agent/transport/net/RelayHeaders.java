@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.net;
+package dev.rollcall.agent.transport.net;
 
 import java.util.List;
 import java.util.function.Function;

@@ -1,8 +1,7 @@
-package dev.rollcall.agent.client;
+package dev.rollcall.agent.transport.net;
 
-import dev.rollcall.agent.base.channel.Target;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.net.Authority;
+import dev.rollcall.agent.transport.channel.GrpcTarget;
+import dev.rollcall.client.syntax.Authority;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -12,12 +11,12 @@ import java.util.Locale;
  *
  * @param tls whether connections use TLS
  */
-public record Endpoint(String host, int port, boolean tls) implements Target {
+public record StoreEndpoint(String host, int port, boolean tls) implements GrpcTarget {
     private static final String HTTP = "http://";
     private static final String HTTPS = "https://";
 
     /** An endpoint without TLS. */
-    public Endpoint(String host, int port) {
+    public StoreEndpoint(String host, int port) {
         this(host, port, false);
     }
 
@@ -26,7 +25,7 @@ public record Endpoint(String host, int port, boolean tls) implements Target {
      *
      * @throws IllegalArgumentException for any other text; the message is meant for the user
      */
-    public static Endpoint parse(String text) {
+    public static StoreEndpoint parse(String text) {
         String rest = text.strip();
         String lower = rest.toLowerCase(Locale.ROOT);
         boolean tls = lower.startsWith(HTTPS);
@@ -40,7 +39,7 @@ public record Endpoint(String host, int port, boolean tls) implements Target {
         }
         try {
             Authority authority = Authority.parse(rest).requirePort();
-            return new Endpoint(authority.host(), authority.port(), tls);
+            return new StoreEndpoint(authority.host(), authority.port(), tls);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("endpoint " + text + ": expected host:port, but " + e.getMessage(), e);
         }
@@ -51,12 +50,12 @@ public record Endpoint(String host, int port, boolean tls) implements Target {
      *
      * @throws IllegalArgumentException if the list is empty or an element is invalid
      */
-    public static List<Endpoint> parseList(String text) {
-        return Arrays.stream(text.split(",", -1)).map(Endpoint::parse).toList();
+    public static List<StoreEndpoint> parseList(String text) {
+        return Arrays.stream(text.split(",", -1)).map(StoreEndpoint::parse).toList();
     }
 
     /** Whether both have the same host and port. All loopback addresses are the same host. */
-    boolean isSameAs(Endpoint other) {
+    public boolean isSameAs(StoreEndpoint other) {
         return port == other.port
                 && (host.equalsIgnoreCase(other.host)
                         || (HostAddress.isLoopback(host) && HostAddress.isLoopback(other.host)));

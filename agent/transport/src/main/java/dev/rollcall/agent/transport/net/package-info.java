@@ -1,5 +1,5 @@
 /** Host name resolution and TCP settings. */
 @NullMarked
-package dev.rollcall.agent.base.net;
+package dev.rollcall.agent.transport.net;
 
 import org.jspecify.annotations.NullMarked;

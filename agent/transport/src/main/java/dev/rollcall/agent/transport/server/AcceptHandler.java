@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.agent.grpc.ClientConnections.Admission;
+import dev.rollcall.agent.transport.server.ClientConnections.Admission;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.GrpcStatus;
 
 /**
  * Receives the request messages and lifecycle events of one gRPC call. Runs on the event loop of the call's connection,

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 /** Memory held for one client connection. Counts for the limit of all clients. Use it on the event loop of the connection. */
 public interface ClientMemory {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Settings;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.agent.base.net.DecodeQueue;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.net.DecodeQueue;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.GrpcStatus;
 
 /**
  * The call handler of a gRPC server, with its message size limit and overload status.

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 /**
  * HTTP/2 keepalive policy of the server, in milliseconds.

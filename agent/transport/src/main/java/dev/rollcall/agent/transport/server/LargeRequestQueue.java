@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import java.util.Iterator;
 import java.util.LinkedHashMap;

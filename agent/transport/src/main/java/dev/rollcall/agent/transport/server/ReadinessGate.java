@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

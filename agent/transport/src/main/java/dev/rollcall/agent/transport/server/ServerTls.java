@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.GrpcStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the request of a unary call: one message, complete when the client half-closes. */

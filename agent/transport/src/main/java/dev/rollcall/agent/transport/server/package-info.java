@@ -3,6 +3,6 @@
  * CallHandler}.
  */
 @NullMarked
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.tls;
+package dev.rollcall.agent.transport.tls;
 
-import dev.rollcall.agent.tls.CertificateAuthority.Issued;
-import dev.rollcall.agent.tls.CertificateAuthority.Use;
-import dev.rollcall.agent.tls.CertificateAuthority.Validity;
-import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Issued;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
+import dev.rollcall.storage.files.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

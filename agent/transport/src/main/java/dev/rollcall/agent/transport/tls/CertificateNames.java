@@ -1,4 +1,4 @@
-package dev.rollcall.agent.tls;
+package dev.rollcall.agent.transport.tls;
 
 import io.netty.util.NetUtil;
 import java.security.cert.CertificateParsingException;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.tls;
+package dev.rollcall.agent.transport.tls;
 
 import java.net.Socket;
 import java.security.Principal;

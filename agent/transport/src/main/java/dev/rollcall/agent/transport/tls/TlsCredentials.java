@@ -1,6 +1,6 @@
-package dev.rollcall.agent.tls;
+package dev.rollcall.agent.transport.tls;
 
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;

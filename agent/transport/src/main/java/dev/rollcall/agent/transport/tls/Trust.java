@@ -1,6 +1,6 @@
-package dev.rollcall.agent.tls;
+package dev.rollcall.agent.transport.tls;
 
-import dev.rollcall.common.platform.SystemAuthorities;
+import dev.rollcall.registry.platform.runtime.SystemAuthorities;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;

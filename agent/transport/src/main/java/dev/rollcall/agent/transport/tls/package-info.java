@@ -1,5 +1,5 @@
 /** Certificates, keys and verification for TLS connections. */
 @NullMarked
-package dev.rollcall.agent.tls;
+package dev.rollcall.agent.transport.tls;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.channel;
+package dev.rollcall.agent.transport.channel;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

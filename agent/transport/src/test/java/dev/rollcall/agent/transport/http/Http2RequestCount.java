@@ -1,10 +1,10 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.grpc.ClientMemoryLimiter;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.server.ClientConnections;
+import dev.rollcall.agent.transport.server.ClientMemoryLimiter;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpHeaders;
@@ -23,7 +23,7 @@ public final class Http2RequestCount {
     /**
      * Opens a request and ends it, once by a reset and once with its connection.
      *
-     * @param vertx made by {@link dev.rollcall.agent.grpc.ServerTransport}
+     * @param vertx made by {@link dev.rollcall.agent.transport.server.ServerTransport}
      * @param routes mounts the routes under test
      * @param path of a GET request that stays open
      * @param open whether the route holds a request

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api;
+package dev.rollcall.agent.transport.http;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;

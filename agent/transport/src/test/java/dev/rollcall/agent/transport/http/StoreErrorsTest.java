@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.transport.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

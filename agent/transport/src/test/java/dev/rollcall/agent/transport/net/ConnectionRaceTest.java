@@ -1,11 +1,11 @@
-package dev.rollcall.agent.base.net;
+package dev.rollcall.agent.transport.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.common.store.ConnectionRace;
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.platform.loop.ConnectionRace;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.net;
+package dev.rollcall.agent.transport.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

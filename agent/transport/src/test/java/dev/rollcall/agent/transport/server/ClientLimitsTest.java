@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import static dev.rollcall.agent.grpc.RawConnection.get;
+import static dev.rollcall.agent.transport.server.RawConnection.get;
 import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
@@ -11,10 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.Target;
-import dev.rollcall.registry.fixture.GrpcMessages;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.GrpcTarget;
+import dev.rollcall.client.fixture.GrpcMessages;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -417,5 +417,5 @@ class ClientLimitsTest {
         server.until("it is released", () -> memory.heldBytes() == 0);
     }
 
-    private record Local(String host, int port, boolean tls, String authority) implements Target {}
+    private record Local(String host, int port, boolean tls, String authority) implements GrpcTarget {}
 }

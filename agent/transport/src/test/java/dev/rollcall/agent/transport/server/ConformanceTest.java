@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import static dev.rollcall.agent.grpc.RawConnection.get;
+import static dev.rollcall.agent.transport.server.RawConnection.get;
 import static io.netty.handler.codec.http2.Http2Flags.ACK;
 import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;

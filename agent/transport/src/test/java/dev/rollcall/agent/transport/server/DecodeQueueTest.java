@@ -1,8 +1,8 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.base.net.DecodeQueue;
+import dev.rollcall.agent.transport.net.DecodeQueue;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Context;

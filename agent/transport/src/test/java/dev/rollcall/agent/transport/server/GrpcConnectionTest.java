@@ -1,4 +1,4 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 import static io.netty.handler.codec.http2.Http2Flags.ACK;
@@ -20,8 +20,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.grpc.RawConnection.Frame;
-import dev.rollcall.registry.fixture.GrpcMessages;
+import dev.rollcall.agent.transport.server.RawConnection.Frame;
+import dev.rollcall.client.fixture.GrpcMessages;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Flags;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
 import static io.netty.handler.codec.http2.Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
 import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
 
-import dev.rollcall.agent.base.channel.FrameChannel;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.registry.fixture.GrpcMessages;
+import dev.rollcall.agent.transport.channel.FrameChannel;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.client.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

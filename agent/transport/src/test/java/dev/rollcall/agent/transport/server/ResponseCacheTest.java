@@ -1,11 +1,11 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import static dev.rollcall.agent.base.net.Http1Connection.get;
+import static dev.rollcall.agent.transport.net.Http1Connection.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.net.Http1Connection;
+import dev.rollcall.agent.transport.net.Http1Connection;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpServerRequest;

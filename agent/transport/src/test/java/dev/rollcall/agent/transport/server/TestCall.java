@@ -1,9 +1,9 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.GrpcMessages;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http2.Http2Headers;

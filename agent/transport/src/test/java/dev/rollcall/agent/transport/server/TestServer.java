@@ -1,6 +1,6 @@
-package dev.rollcall.agent.grpc;
+package dev.rollcall.agent.transport.server;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;

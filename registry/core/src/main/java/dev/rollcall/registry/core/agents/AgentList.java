@@ -1,11 +1,11 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
-import dev.rollcall.registry.agents.AgentRuns.Run;
-import dev.rollcall.registry.agents.AgentRuns.State;
+import dev.rollcall.registry.core.agents.AgentRuns.Run;
+import dev.rollcall.registry.core.agents.AgentRuns.State;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.KeyBudget;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.DnsLabel;

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.KeyBudget;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;

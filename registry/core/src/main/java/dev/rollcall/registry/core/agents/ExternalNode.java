@@ -1,11 +1,11 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

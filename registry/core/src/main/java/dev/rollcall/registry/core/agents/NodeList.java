@@ -1,14 +1,14 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.agents.Nodes.Agent;
-import dev.rollcall.registry.agents.Nodes.Host;
-import dev.rollcall.registry.agents.Nodes.Server;
-import dev.rollcall.registry.mirror.KeyMirror;
+import dev.rollcall.registry.core.agents.Nodes.Agent;
+import dev.rollcall.registry.core.agents.Nodes.Host;
+import dev.rollcall.registry.core.agents.Nodes.Server;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
+import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ public final class NodeList {
     }
 
     /** The listener runs on any thread, after each change of the result of {@link #read}. */
-    public Subscription subscribe(Runnable listener) {
+    public TableSubscription subscribe(Runnable listener) {
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
-import dev.rollcall.net.Authority;
-import dev.rollcall.registry.agents.Nodes.Server;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.registry.core.agents.Nodes.Server;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;

@@ -1,13 +1,13 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
-import dev.rollcall.registry.agents.AgentRuns.Run;
-import dev.rollcall.registry.agents.Nodes.Agent;
-import dev.rollcall.registry.agents.Nodes.Host;
+import dev.rollcall.registry.core.agents.AgentRuns.Run;
+import dev.rollcall.registry.core.agents.Nodes.Agent;
+import dev.rollcall.registry.core.agents.Nodes.Host;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.ServiceUsers;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;

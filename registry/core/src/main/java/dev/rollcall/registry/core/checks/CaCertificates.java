@@ -1,4 +1,4 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.ConnectionRace;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.port.HostLookup;
+import dev.rollcall.registry.core.store.HostLookup;
+import dev.rollcall.registry.platform.loop.ConnectionRace;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.model.Status;
 
 /**

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.platform.SystemAuthorities;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.platform.runtime.SystemAuthorities;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.Charset;

@@ -1,8 +1,7 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
@@ -10,6 +9,7 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;

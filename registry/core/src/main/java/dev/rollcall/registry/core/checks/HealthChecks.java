@@ -1,6 +1,5 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
@@ -8,6 +7,7 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

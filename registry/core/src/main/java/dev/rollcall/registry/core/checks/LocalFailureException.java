@@ -1,4 +1,4 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 /** Thrown if a probe cannot run because of a fault in the agent or its environment. The message says why. */
 final class LocalFailureException extends Exception {

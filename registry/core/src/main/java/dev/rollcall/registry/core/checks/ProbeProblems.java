@@ -1,6 +1,6 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -1,14 +1,14 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckConnections.Target;
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckConnections.Target;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.port.HostLookup;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.Objects;

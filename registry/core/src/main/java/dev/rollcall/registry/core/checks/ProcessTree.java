@@ -1,6 +1,6 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.text.CallerEnvironment;
+import dev.rollcall.registry.platform.runtime.CallerEnvironment;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

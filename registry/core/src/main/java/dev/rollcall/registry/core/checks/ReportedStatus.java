@@ -1,4 +1,4 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import dev.rollcall.registry.model.Status;
 

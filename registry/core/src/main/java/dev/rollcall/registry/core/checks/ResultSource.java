@@ -1,4 +1,4 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 /** Delivers the results of one health check until it is stopped. Confined to its loop. */
 sealed interface ResultSource permits ProbeSchedule, ReportTimer, ResultSource.None {

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.RunningTimeTimer;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.RunningTimeTimer;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.concurrent.TimeoutException;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.registry.mirror.TimedStore;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.AllServices;
-import dev.rollcall.registry.table.TableSnapshot;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.TableSnapshot;
+import dev.rollcall.registry.core.table.records.Freshness;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Put;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
+import dev.rollcall.registry.core.store.KeyValue.Range;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.port.KeyValue.Range;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

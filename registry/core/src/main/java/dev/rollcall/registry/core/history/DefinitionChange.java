@@ -1,6 +1,6 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.WarmUp;
 import java.util.List;

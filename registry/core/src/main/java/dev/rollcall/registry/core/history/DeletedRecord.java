@@ -1,10 +1,11 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.net.Authority;
-import dev.rollcall.registry.agents.ExternalNode;
-import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.agents.ExternalNode;
+import dev.rollcall.registry.core.register.ExternalService;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -13,7 +14,6 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.KeyMirror;
-import dev.rollcall.registry.mirror.TimedStore;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.EnumMap;

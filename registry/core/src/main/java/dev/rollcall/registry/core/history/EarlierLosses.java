@@ -1,12 +1,12 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.registry.history.HistoryReader.Query;
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.registry.core.history.HistoryReader.Query;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.Suspects;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.AllServices;
-import dev.rollcall.registry.table.Suspects;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import java.util.HashMap;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Range;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Range;
-import dev.rollcall.registry.port.KeyValueException;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;

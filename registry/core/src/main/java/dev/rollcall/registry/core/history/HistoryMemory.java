@@ -1,6 +1,6 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.platform.heap.HeapShares;
 
 /** Limits of what the history holds in memory, because any client can write any number of keys. */
 final class HistoryMemory {

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.TimedStore;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Page;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Range;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Page;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Range;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.json.JsonObject;
 
 /**

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.mirror.TimedStore;
-import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.history.RecordingSession.Limits;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.LinkedHashSet;
 import java.util.Set;

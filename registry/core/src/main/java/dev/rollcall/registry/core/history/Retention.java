@@ -1,4 +1,4 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import dev.rollcall.registry.model.BudgetShares;
 import java.time.Duration;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.imports;
+package dev.rollcall.registry.core.imports;
 
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.imports;
+package dev.rollcall.registry.core.imports;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.WarmUp;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

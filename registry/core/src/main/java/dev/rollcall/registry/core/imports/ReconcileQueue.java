@@ -1,6 +1,6 @@
-package dev.rollcall.registry.imports;
+package dev.rollcall.registry.core.imports;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
+import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.table.records.RecordListener;
+import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.table.corrections.ServiceLosses.Loss;
-import dev.rollcall.registry.table.records.RecordListener;
-import dev.rollcall.registry.table.records.StoredLists;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

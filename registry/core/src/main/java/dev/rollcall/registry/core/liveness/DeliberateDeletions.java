@@ -1,11 +1,11 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.corrections.ServiceLosses.Loss;
-import dev.rollcall.registry.table.records.RecordReader.InstanceName;
+import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,12 +1,12 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.corrections.ServiceLosses.Loss;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.common.crowd.Crowd;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.storage.api.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,13 +1,13 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.Comparator;

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.KeyMirror;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;

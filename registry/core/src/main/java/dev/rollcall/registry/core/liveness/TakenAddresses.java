@@ -1,13 +1,13 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.KeyMirror;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
+import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.records.StoredLists;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

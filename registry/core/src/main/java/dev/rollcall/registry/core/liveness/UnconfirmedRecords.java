@@ -1,6 +1,7 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.common.crowd.MissingAgents;
+import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
+import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failure;
@@ -10,8 +11,7 @@ import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.records.RecordReader.InstanceName;
-import dev.rollcall.registry.table.records.StoredLists;
+import dev.rollcall.storage.api.pacing.MissingAgents;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

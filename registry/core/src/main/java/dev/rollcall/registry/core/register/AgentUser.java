@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 /** The user of this agent, which changes when authentication is enabled or disabled. Confined to its loop. */
 final class AgentUser {

@@ -1,13 +1,13 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.Probe;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.Probe;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Handler;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -43,8 +43,8 @@ final class CrashDetector {
             IntStream.range(0, 480).mapToObj(probe -> probe == 0 ? 0 : 250).toList();
 
     private final EventLoop loop;
-    private final Registration.Shared shared;
-    private final Registration registration;
+    private final OwnedInstance.Shared shared;
+    private final OwnedInstance registration;
 
     /** The action that closes each open connection, oldest first. */
     private final List<Runnable> connections = new ArrayList<>(1);
@@ -61,7 +61,7 @@ final class CrashDetector {
     /** Whether the port has accepted a probe since the newest connection was opened. */
     private boolean listens;
 
-    CrashDetector(Registration.Shared shared, Registration registration) {
+    CrashDetector(OwnedInstance.Shared shared, OwnedInstance registration) {
         this.loop = shared.loop();
         this.shared = shared;
         this.registration = registration;

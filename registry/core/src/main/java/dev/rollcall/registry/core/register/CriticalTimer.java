@@ -1,12 +1,12 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Get;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Put;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.KeyValue.Get;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 /** Thrown if draining is cancelled before it is written to the store. */
 public final class DrainCancelledException extends RuntimeException {

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 /**
  * Confirms that an instance is stored as draining.

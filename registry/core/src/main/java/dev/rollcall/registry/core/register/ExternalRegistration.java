@@ -1,9 +1,9 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -11,14 +11,14 @@ import java.util.List;
 public final class ExternalRegistration {
     private final HostAddresses addresses = new HostAddresses();
     private final String node;
-    private final Registration registration;
+    private final OwnedInstance registration;
     private List<Compare> conditions = List.of();
 
     /** Creates registrations with the loop, the store, the probes and the user of this agent. */
     public static final class Factory {
-        private final Registration.Shared local;
+        private final OwnedInstance.Shared local;
 
-        Factory(Registration.Shared local) {
+        Factory(OwnedInstance.Shared local) {
             this.local = local;
         }
 
@@ -35,22 +35,22 @@ public final class ExternalRegistration {
         }
     }
 
-    private ExternalRegistration(Registration.Shared local, ExternalService service, Runnable criticalTooLong) {
+    private ExternalRegistration(OwnedInstance.Shared local, ExternalService service, Runnable criticalTooLong) {
         this.node = service.node();
         Owner owner = new Owner(criticalTooLong, local.owner().drainDelayMs());
         var shared = local.external(new AgentIdentity(node, 0), addresses, () -> conditions, owner);
-        this.registration = new Registration(shared, service.definition(), Registration.Source.REQUEST);
+        this.registration = new OwnedInstance(shared, service.definition(), OwnedInstance.Source.REQUEST);
     }
 
-    private record Owner(Runnable deregister, long drainDelayMs) implements Registration.Owner {
+    private record Owner(Runnable deregister, long drainDelayMs) implements OwnedInstance.Owner {
         @Override
-        public void criticalTooLong(Registration registration) {
+        public void criticalTooLong(OwnedInstance registration) {
             deregister.run();
         }
 
         /** The record has all of the state. */
         @Override
-        public Future<Void> save(Registration registration) {
+        public Future<Void> save(OwnedInstance registration) {
             return Future.succeededFuture();
         }
     }

@@ -1,8 +1,9 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.HealthChecks;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.HealthChecks;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -25,7 +26,6 @@ import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param node in place of the name of an agent
  * @param nodeAddress empty if it is that of the service
  * @param user who has registered it; empty without authentication
- * @param nodeState a copy from the {@link dev.rollcall.registry.agents.ExternalNode}
+ * @param nodeState a copy from the {@link dev.rollcall.registry.core.agents.ExternalNode}
  */
 public record ExternalService(
         ServiceDefinition definition, String node, String nodeAddress, String user, NodeState nodeState) {

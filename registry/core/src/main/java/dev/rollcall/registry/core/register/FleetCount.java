@@ -1,9 +1,9 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.TableReview;
+import dev.rollcall.registry.core.agents.AgentRecord;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.TableReview;
+import dev.rollcall.registry.platform.loop.EventLoop;
 
 /**
  * Counts the agents of an etcd, which does not tell their number as voters do. The table needs it before an outage, to pace its

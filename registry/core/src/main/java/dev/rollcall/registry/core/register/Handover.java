@@ -1,8 +1,8 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
@@ -41,7 +41,7 @@ public final class Handover {
     private static final long TAKEOVER_POLL_MS = 500;
 
     private final EventLoop loop;
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final Registrations registrations;
     private BooleanSupplier agentRecordWritten = () -> true;
     private @Nullable Lease inherited;
@@ -61,7 +61,7 @@ public final class Handover {
         }
     }
 
-    Handover(Registration.Shared shared, Registrations registrations) {
+    Handover(OwnedInstance.Shared shared, Registrations registrations) {
         this.loop = shared.loop();
         this.shared = shared;
         this.registrations = registrations;
@@ -198,7 +198,7 @@ public final class Handover {
             return;
         }
         loop.after(TAKEOVER_POLL_MS, () -> {
-            Stream<InstanceReconciler> all = registrations.all().stream().map(Registration::reconciler);
+            Stream<InstanceReconciler> all = registrations.all().stream().map(OwnedInstance::reconciler);
             if (agentRecordWritten.getAsBoolean() && all.noneMatch(one -> one.state() == RegistrationState.WAITING)) {
                 loop.timed(shared.store().revoke(earlier.id())).onFailure(cause -> complete());
             } else {

@@ -1,16 +1,16 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.mirror.KeyMirror;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.KeyValue.Delete;
+import dev.rollcall.registry.core.store.KeyValue.Get;
+import dev.rollcall.registry.core.store.KeyValue.LeaseState;
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.store.KeyValue.TxnResult;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Get;
-import dev.rollcall.registry.port.KeyValue.LeaseState;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValue.TxnResult;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to its loop.
  */
 final class InstanceKeys implements KeyMirror.Listener {
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final InstanceReconciler reconciler;
     private final List<TrackedKey> previousKeys = new ArrayList<>();
     private TrackedKey instance;
@@ -108,7 +108,7 @@ final class InstanceKeys implements KeyMirror.Listener {
         }
     }
 
-    InstanceKeys(Registration.Shared shared, String service, String id, InstanceReconciler reconciler) {
+    InstanceKeys(OwnedInstance.Shared shared, String service, String id, InstanceReconciler reconciler) {
         this.shared = shared;
         this.reconciler = reconciler;
         this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.checks.ReportedStatus;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Origin;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class InstanceModes {
     private static final long CLOCK_CHECK_MS = 60_000;
 
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final Runnable onChange;
     private final Runnable onExpired;
     private Drain drain = Drain.NONE;
@@ -62,7 +62,7 @@ final class InstanceModes {
     }
 
     /** @param onExpired runs after {@code onChange} if a part of the override has ended by itself */
-    InstanceModes(Registration.Shared shared, Runnable onChange, Runnable onExpired) {
+    InstanceModes(OwnedInstance.Shared shared, Runnable onChange, Runnable onExpired) {
         this.shared = shared;
         this.onChange = onChange;
         this.onExpired = onExpired;

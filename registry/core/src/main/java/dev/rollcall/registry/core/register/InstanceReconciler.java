@@ -1,19 +1,19 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.Backoff;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.KeyValue.Delete;
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
@@ -47,8 +47,8 @@ final class InstanceReconciler implements SharedLease.Holder {
     private static final long OVERRULE_AFTER_MS = 500;
 
     private final EventLoop loop;
-    private final Registration.Shared shared;
-    private final Registration desired;
+    private final OwnedInstance.Shared shared;
+    private final OwnedInstance desired;
     private final InstanceKeys keys;
     /** The last one has the desired TTL. The keys may be attached to the others until the next write. */
     private final List<SharedLease> leases = new ArrayList<>(1);
@@ -109,7 +109,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         PRESENT
     }
 
-    InstanceReconciler(Registration.Shared shared, Registration desired) {
+    InstanceReconciler(OwnedInstance.Shared shared, OwnedInstance desired) {
         this.loop = shared.loop();
         this.backoff = new Backoff(50, 3_000, loop.random());
         this.shared = shared;

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.KeyMirror;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.LeaseState;
-import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.LeaseState;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;

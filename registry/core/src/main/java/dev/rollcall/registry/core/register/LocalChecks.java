@@ -1,10 +1,10 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.ProbeProblems;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.ProbeProblems;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 
 /**
@@ -49,7 +49,7 @@ public final class LocalChecks {
      */
     public Future<Void> report(String service, String id, String checkId, Status status, String output) {
         return loop.call(() -> {
-            Registration registration = registrations.require(service, id);
+            OwnedInstance registration = registrations.require(service, id);
             if (!registration.checks().report(checkId, status, output)) {
                 throw UnknownServiceException.check(registration.definition(), checkId);
             }

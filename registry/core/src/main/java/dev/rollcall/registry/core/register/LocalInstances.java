@@ -1,7 +1,7 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -21,13 +21,13 @@ public final class LocalInstances {
     /** Returns the state of all local services. */
     public Future<List<LocalService>> list() {
         return loop.call(() -> Future.succeededFuture(
-                registrations.all().stream().map(Registration::view).toList()));
+                registrations.all().stream().map(OwnedInstance::view).toList()));
     }
 
     /** Returns the state of one local service; empty if there is no such instance. */
     public Future<Optional<LocalService>> find(String service, String id) {
         return loop.call(
-                () -> Future.succeededFuture(registrations.find(service, id).map(Registration::view)));
+                () -> Future.succeededFuture(registrations.find(service, id).map(OwnedInstance::view)));
     }
 
     /**
@@ -50,7 +50,7 @@ public final class LocalInstances {
         RegistrationIndex index = new RegistrationIndex(naming);
         loop.run(() -> registrations.addIndex(index));
         return name -> loop.call(() -> Future.succeededFuture(
-                index.find(name).stream().map(Registration::view).toList()));
+                index.find(name).stream().map(OwnedInstance::view).toList()));
     }
 
     /** Returns the estimated memory of the services that have registered themselves. */

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.local.InstanceModes.Drain;
+import dev.rollcall.registry.core.register.InstanceModes.Drain;
+import dev.rollcall.registry.core.table.ReadBarrier;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.table.ReadBarrier;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -74,7 +74,7 @@ public final class LocalModes {
 
     private Future<Void> drain(@Nullable String service, Drain cause, boolean wait, String user) {
         return loop.call(() -> {
-            List<Registration> selected = registrations.of(service);
+            List<OwnedInstance> selected = registrations.of(service);
             boolean changed = !selected.stream().allMatch(one -> one.modes().isDrainRequested());
             Future<?> drained = wait ? drainAndWait(selected, cause, user) : writeDraining(selected, cause, user);
             return saves.saveAllIf(changed && cause == Drain.REQUESTED).compose(saved -> drained.mapEmpty());
@@ -88,21 +88,21 @@ public final class LocalModes {
      */
     public Future<Void> undrain(@Nullable String service, String user) {
         return loop.call(() -> {
-            List<Registration> selected = registrations.of(service);
+            List<OwnedInstance> selected = registrations.of(service);
             boolean changed = selected.stream().anyMatch(one -> one.modes().isDrainRequested());
             selected.forEach(registration -> registration.modes().undrain(user));
             return saves.saveAllIf(changed);
         });
     }
 
-    Future<List<DrainResult>> writeDraining(List<Registration> selected, Drain reason, String user) {
+    Future<List<DrainResult>> writeDraining(List<OwnedInstance> selected, Drain reason, String user) {
         List<Future<DrainResult>> writes = selected.stream()
                 .map(registration -> registration.drain(reason, user))
                 .toList();
         return loop.timed(Future.all(writes)).map(all -> all.<DrainResult>list());
     }
 
-    Future<Void> drainAndWait(List<Registration> selected, Drain reason, String user) {
+    Future<Void> drainAndWait(List<OwnedInstance> selected, Drain reason, String user) {
         return writeDraining(selected, reason, user).compose(drained -> {
             List<Future<Void>> shown = IntStream.range(0, selected.size())
                     .mapToObj(at -> barrier.awaitRevision(
@@ -146,7 +146,7 @@ public final class LocalModes {
                 registrations.all().forEach(registration -> registration.modes().setDrainUser(user));
             }
             boolean changed = registrations.setAgentMaintenance(mode);
-            for (Registration registration : registrations.all()) {
+            for (OwnedInstance registration : registrations.all()) {
                 changed |= registration.modes().setTeamMaintenance(null, user);
             }
             node.publish();
@@ -186,7 +186,7 @@ public final class LocalModes {
 
     private Future<Void> changeModes(String service, String id, Predicate<InstanceModes> change) {
         return loop.call(() -> {
-            Registration registration = registrations.require(service, id);
+            OwnedInstance registration = registrations.require(service, id);
             if (change.test(registration.modes())) {
                 saves.changed(registration, false);
             }

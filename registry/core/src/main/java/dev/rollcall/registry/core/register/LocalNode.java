@@ -1,13 +1,13 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.check.HealthChecks;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.checks.CheckView;
+import dev.rollcall.registry.core.checks.HealthChecks;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -43,7 +43,7 @@ public final class LocalNode {
     private volatile Runnable listener = () -> {};
 
     /** @param save writes the result of {@link #saved} */
-    LocalNode(Registration.Shared shared, Registrations registrations, Supplier<Future<Void>> save) {
+    LocalNode(OwnedInstance.Shared shared, Registrations registrations, Supplier<Future<Void>> save) {
         this.loop = shared.loop();
         this.user = shared.user();
         this.registrations = registrations;

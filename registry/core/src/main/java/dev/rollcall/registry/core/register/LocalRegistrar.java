@@ -1,9 +1,9 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.local.InstanceModes.Drain;
+import dev.rollcall.registry.core.register.InstanceModes.Drain;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -58,7 +58,7 @@ public final class LocalRegistrar {
         return loop.call(() -> deregister(registrations.requireChangeable(service, id), Drain.DEREGISTERED, user));
     }
 
-    Future<Void> deregister(Registration registration, Drain reason, String user) {
+    Future<Void> deregister(OwnedInstance registration, Drain reason, String user) {
         Future<?> drained = registration.reconciler().isInStore()
                 ? modes.writeDraining(List.of(registration), reason, user).otherwiseEmpty()
                 : Future.succeededFuture();
@@ -71,10 +71,9 @@ public final class LocalRegistrar {
      * Replaces the services of the agent's configuration. Those that have not changed are not touched, changed ones keep their
      * traffic and their drain, and the others are deregistered in the background.
      */
-    public Future<Reconfiguration> reconfigure(List<ServiceDefinition> configured) {
+    public Future<ReloadResult> reconfigure(List<ServiceDefinition> configured) {
         return loop.call(() -> {
-            Reconfiguration done =
-                    registrations.reconfigure(configured, gone -> deregister(gone, Drain.UNCONFIGURED, ""));
+            ReloadResult done = registrations.reconfigure(configured, gone -> deregister(gone, Drain.UNCONFIGURED, ""));
             return saves.saveAllIf(!done.changed().isEmpty()).map(done);
         });
     }

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import io.vertx.core.Future;
 import java.util.Optional;
@@ -10,12 +10,12 @@ import java.util.Optional;
  */
 record LocalSaves(Optional<SavedServicesFile> file) {
     /** Notes a change of one instance for the next {@link #save}. */
-    void changed(Registration registration, boolean redefined) {
+    void changed(OwnedInstance registration, boolean redefined) {
         file.ifPresent(open -> open.changed(registration, redefined));
     }
 
     /** Notes a report to a TTL check for the next {@link #save}. */
-    void renewed(Registration registration) {
+    void renewed(OwnedInstance registration) {
         file.ifPresent(open -> open.renewed(registration));
     }
 

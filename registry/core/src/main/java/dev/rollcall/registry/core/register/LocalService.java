@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.core.checks.CheckView;
 import dev.rollcall.registry.model.Instance;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,17 +1,17 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.local.InstanceModes.Drain;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.register.InstanceModes.Drain;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.ClientUses;
+import dev.rollcall.registry.core.table.ReadBarrier;
+import dev.rollcall.registry.core.table.Sites;
+import dev.rollcall.registry.core.table.TableReview;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.ClientUses;
-import dev.rollcall.registry.table.ReadBarrier;
-import dev.rollcall.registry.table.Sites;
-import dev.rollcall.registry.table.TableReview;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class LocalServices {
     private final EventLoop loop;
     private final TableReview review;
 
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final Registrations registrations;
     private volatile String note = "";
     private final LocalNode node;
@@ -62,7 +62,7 @@ public final class LocalServices {
         this.loop = loop;
         this.review = review;
         long drainDelayMs = options.drainDelay().toMillis();
-        this.shared = new Registration.Shared(
+        this.shared = new OwnedInstance.Shared(
                 loop,
                 store,
                 InstanceOrigin.AGENT,
@@ -209,7 +209,7 @@ public final class LocalServices {
         });
     }
 
-    private final class Owner implements Registration.Owner {
+    private final class Owner implements OwnedInstance.Owner {
         private final long drainDelayMs;
 
         Owner(long drainDelayMs) {
@@ -227,7 +227,7 @@ public final class LocalServices {
         }
 
         @Override
-        public void criticalTooLong(Registration registration) {
+        public void criticalTooLong(OwnedInstance registration) {
             if (registration.isConfigured()) {
                 registration.withdraw();
             } else if (registrations.contains(registration)) {
@@ -239,7 +239,7 @@ public final class LocalServices {
         }
 
         @Override
-        public Future<Void> save(Registration registration) {
+        public Future<Void> save(OwnedInstance registration) {
             saves.changed(registration, false);
             // Deferred, so that a registration and the status of its checks share one save.
             return Future.future(saved -> loop.run(() -> saves.save().onComplete(saved)));
@@ -284,7 +284,7 @@ public final class LocalServices {
         return loop.call(() -> drainOrHandOver()
                 .otherwiseEmpty()
                 .compose(ignored -> Future.join(
-                        registrations.all().stream().map(Registration::stop).toList()))
+                        registrations.all().stream().map(OwnedInstance::stop).toList()))
                 .eventually(node::stop)
                 .eventually(shared.probes()::close)
                 .eventually(saves::close)
@@ -296,7 +296,7 @@ public final class LocalServices {
         if (handover.beginStop()) {
             return Future.join(handover.moveInstances(), saveAll());
         }
-        Predicate<Registration> stored = one -> one.reconciler().isInStore();
+        Predicate<OwnedInstance> stored = one -> one.reconciler().isInStore();
         return modes.drainAndWait(registrations.all().stream().filter(stored).toList(), Drain.AGENT_STOPS, "");
     }
 }

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.agents.AgentList;
-import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.agents.AgentList;
+import dev.rollcall.registry.core.agents.AgentRecord;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,11 +17,11 @@ final class Namesakes {
     private static final int LOOKS = 3;
     private static final long MAX_BYTES = 256 << 10;
 
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final Registrations registrations;
     private long timer = -1;
 
-    Namesakes(Registration.Shared shared, Registrations registrations) {
+    Namesakes(OwnedInstance.Shared shared, Registrations registrations) {
         this.shared = shared;
         this.registrations = registrations;
     }
@@ -53,7 +53,7 @@ final class Namesakes {
         }
         List<String> taken = registrations.all().stream()
                 .filter(own -> !own.reconciler().isInConflict())
-                .map(Registration::name)
+                .map(OwnedInstance::name)
                 .filter(other.conflicts()::contains)
                 .toList();
         if (!taken.isEmpty()) {

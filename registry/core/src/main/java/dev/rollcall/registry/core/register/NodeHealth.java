@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.check.HealthChecks;
+import dev.rollcall.registry.core.checks.HealthChecks;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
 import java.util.List;

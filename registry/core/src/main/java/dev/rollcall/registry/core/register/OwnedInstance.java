@@ -1,13 +1,13 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.check.HealthChecks;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.check.ReportedStatus;
-import dev.rollcall.registry.local.InstanceModes.Drain;
-import dev.rollcall.registry.local.InstanceReconciler.Goal;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.checks.HealthChecks;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.checks.ReportedStatus;
+import dev.rollcall.registry.core.register.InstanceModes.Drain;
+import dev.rollcall.registry.core.register.InstanceReconciler.Goal;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTags;
@@ -23,8 +23,8 @@ import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Compare;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,8 +42,8 @@ import org.slf4j.LoggerFactory;
  * One local service. Its definition, health checks and {@link InstanceModes} determine the desired state of its instance, which {@link
  * InstanceReconciler} writes to the store. Confined to its loop.
  */
-final class Registration {
-    private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
+final class OwnedInstance {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnedInstance.class);
 
     private final Shared shared;
     private final InstanceModes modes;
@@ -101,23 +101,23 @@ final class Registration {
         }
 
         /** A check has reached its limit, see {@link CheckDefinition#deregisterAfter}. */
-        void criticalTooLong(Registration registration);
+        void criticalTooLong(OwnedInstance registration);
 
         /** The status of a TTL check or the override has changed. Completes when that is saved, or cannot be. */
-        Future<Void> save(Registration registration);
+        Future<Void> save(OwnedInstance registration);
 
         long drainDelayMs();
 
         /** See {@link InstanceReconciler#isInConflict}. */
         default void conflictChanged() {}
 
-        /** The registration needs a {@link Registration#refresh}, which changes its id. */
+        /** The registration needs a {@link OwnedInstance#refresh}, which changes its id. */
         default void idChanged() {}
 
         /** The store had a record with the name of this agent: that of an earlier run, or of another agent with this name. */
         default void foundOwnName() {}
 
-        /** See {@link dev.rollcall.registry.table.TableReview#overrule}. */
+        /** See {@link dev.rollcall.registry.core.table.TableReview#overrule}. */
         default void overrule(Instance latest, boolean written) {}
     }
 
@@ -175,7 +175,7 @@ final class Registration {
     }
 
     /** @param declared the definition; registration waits for its address if that is not known yet */
-    Registration(Shared shared, ServiceDefinition declared, Source source) {
+    OwnedInstance(Shared shared, ServiceDefinition declared, Source source) {
         this.shared = shared;
         this.source = source;
         this.state = isConfigured() || shared.isExternal() ? State.RESUMED : State.NEW;

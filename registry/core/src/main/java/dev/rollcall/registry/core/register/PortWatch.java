@@ -1,13 +1,13 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.HealthChecks;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.HealthChecks;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
@@ -24,7 +24,7 @@ final class PortWatch {
     private static final int MAX_SILENT_PROBES = 3;
 
     private final EventLoop loop;
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final HealthChecks checks;
     private final Runnable onChange;
 
@@ -50,7 +50,7 @@ final class PortWatch {
     }
 
     /** @param onChange runs when a probe has changed the result of {@link #isOpen} */
-    PortWatch(Registration.Shared shared, HealthChecks checks, Runnable onChange) {
+    PortWatch(OwnedInstance.Shared shared, HealthChecks checks, Runnable onChange) {
         this.loop = shared.loop();
         this.shared = shared;
         this.checks = checks;

@@ -1,15 +1,15 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.agents.AgentRecord;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.agents.AgentRecord;
+import dev.rollcall.registry.core.store.KeyValue.Delete;
+import dev.rollcall.registry.core.store.KeyValue.LeaseState;
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.table.ClientUses;
 import dev.rollcall.registry.model.ServiceDefinition;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.LeaseState;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.ClientUses;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class Presence {
     private static final long EXPIRE_USES_MS = 300_000;
 
     private final EventLoop loop;
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final Registrations registrations;
     private final LocalNode node;
     private final Handover handover;
@@ -69,7 +69,7 @@ public final class Presence {
     public record Self(String user, String zone, String version, Supplier<String> role) {}
 
     Presence(
-            Registration.Shared shared,
+            OwnedInstance.Shared shared,
             Registrations registrations,
             LocalNode node,
             Handover handover,
@@ -143,9 +143,9 @@ public final class Presence {
     }
 
     private AgentRecord record() {
-        List<Registration> all = registrations.all();
+        List<OwnedInstance> all = registrations.all();
         List<String> uses = clientUses.names();
-        Stream<String> services = all.stream().map(Registration::service).distinct();
+        Stream<String> services = all.stream().map(OwnedInstance::service).distinct();
         return new AgentRecord(
                 shared.agent().id(),
                 shared.addresses().lastKnown(),
@@ -161,7 +161,7 @@ public final class Presence {
                 node.state(),
                 all.stream()
                         .filter(one -> one.reconciler().isInConflict())
-                        .map(Registration::name)
+                        .map(OwnedInstance::name)
                         .limit(AgentRecord.MAX_CONFLICTS)
                         .toList(),
                 shared.site().datacenter(),

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import dev.rollcall.registry.model.ServiceDefinition;
 import java.util.ArrayList;
@@ -11,19 +11,19 @@ import java.util.function.Function;
 /** Finds registrations by names that derive from their definitions. Confined to its loop. */
 final class RegistrationIndex {
     private final Function<ServiceDefinition, Set<String>> naming;
-    private final Map<String, List<Registration>> byName = new HashMap<>();
-    private final Map<Registration, Set<String>> names = new HashMap<>();
+    private final Map<String, List<OwnedInstance>> byName = new HashMap<>();
+    private final Map<OwnedInstance, Set<String>> names = new HashMap<>();
 
     RegistrationIndex(Function<ServiceDefinition, Set<String>> naming) {
         this.naming = naming;
     }
 
-    List<Registration> find(String name) {
+    List<OwnedInstance> find(String name) {
         return byName.getOrDefault(name, List.of());
     }
 
     /** Adds a registration, or applies a change of its definition. */
-    void put(Registration registration) {
+    void put(OwnedInstance registration) {
         remove(registration);
         Set<String> current = naming.apply(registration.definition());
         names.put(registration, current);
@@ -31,7 +31,7 @@ final class RegistrationIndex {
                 name -> byName.computeIfAbsent(name, key -> new ArrayList<>(1)).add(registration));
     }
 
-    void remove(Registration registration) {
+    void remove(OwnedInstance registration) {
         for (String name : names.getOrDefault(registration, Set.of())) {
             byName.computeIfPresent(name, (key, found) -> found.remove(registration) && found.isEmpty() ? null : found);
         }

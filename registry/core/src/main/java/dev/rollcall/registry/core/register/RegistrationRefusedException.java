@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 /** An instance is not written, because the store is full, denies the user of the agent, or is that of another site. */
 public final class RegistrationRefusedException extends RuntimeException {

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.local.Registration.Source;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.register.OwnedInstance.Source;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Footprint;
@@ -31,9 +31,9 @@ final class Registrations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Registrations.class);
 
-    private final Registration.Shared shared;
+    private final OwnedInstance.Shared shared;
     private final boolean runtimeCommands;
-    private final Set<Registration> all = new LinkedHashSet<>();
+    private final Set<OwnedInstance> all = new LinkedHashSet<>();
     private final RegistrationIndex byName =
             new RegistrationIndex(definition -> Set.of(definition.name() + "/" + definition.id()));
     private final List<RegistrationIndex> indexes = new ArrayList<>(List.of(byName));
@@ -55,7 +55,7 @@ final class Registrations {
      * @param configured services of the agent's configuration, which cannot be changed at runtime
      * @param runtimeCommands see {@link LocalServicesOptions#runtimeCommands}
      */
-    Registrations(Registration.Shared shared, List<ServiceDefinition> configured, boolean runtimeCommands) {
+    Registrations(OwnedInstance.Shared shared, List<ServiceDefinition> configured, boolean runtimeCommands) {
         this.shared = shared;
         this.runtimeCommands = runtimeCommands;
         requireDistinct(configured, shared.addresses());
@@ -73,8 +73,8 @@ final class Registrations {
     }
 
     /** Adds a registration that is not started yet. */
-    private Registration add(ServiceDefinition definition, Source source) {
-        Registration added = new Registration(shared, definition, source);
+    private OwnedInstance add(ServiceDefinition definition, Source source) {
+        OwnedInstance added = new OwnedInstance(shared, definition, source);
         onChange.run();
         added.setNode(node);
         added.modes().setAgentMaintenance(agentMaintenance);
@@ -84,19 +84,19 @@ final class Registrations {
         return added;
     }
 
-    private void count(Registration registration, int sign) {
+    private void count(OwnedInstance registration, int sign) {
         usedBytes.addAndGet(sign * registration.heapBytes());
         usedChecks += sign * registration.declared().checks().size();
     }
 
-    private void redefine(Registration registration, ServiceDefinition definition, Source source) {
+    private void redefine(OwnedInstance registration, ServiceDefinition definition, Source source) {
         count(registration, -1);
         registration.change(definition, source);
         count(registration, 1);
         index(registration);
     }
 
-    private void index(Registration registration) {
+    private void index(OwnedInstance registration) {
         indexes.forEach(index -> index.put(registration));
     }
 
@@ -111,7 +111,7 @@ final class Registrations {
     }
 
     /** Whether an instance is registered, and is not being deregistered. */
-    boolean contains(Registration registration) {
+    boolean contains(OwnedInstance registration) {
         return all.contains(registration);
     }
 
@@ -142,7 +142,7 @@ final class Registrations {
                     .toList();
             add(definition.withChecks(checks), Source.REQUEST);
         }
-        for (Registration registration : all) {
+        for (OwnedInstance registration : all) {
             SavedInstance earlier = saved.instances().get(registration.stableName());
             if (earlier == null && !registration.isConfigured()) {
                 earlier = new SavedInstance(registration.name(), false, Map.of());
@@ -203,7 +203,7 @@ final class Registrations {
         Map<String, String> maintenance = new HashMap<>(savedMaintenance);
         Map<String, SavedInstance> instances = new HashMap<>();
         List<ServiceDefinition> registered = new ArrayList<>();
-        for (Registration registration : all) {
+        for (OwnedInstance registration : all) {
             if (!registration.isConfigured()) {
                 registered.add(registration.declared());
             }
@@ -218,8 +218,8 @@ final class Registrations {
     }
 
     /** Returns the part of the {@link SavedServices} for an instance, or for the one that has its id now. */
-    SavedServices.Change saved(Registration changed, boolean redefined) {
-        Registration current = contains(changed)
+    SavedServices.Change saved(OwnedInstance changed, boolean redefined) {
+        OwnedInstance current = contains(changed)
                 ? changed
                 : find(changed.service(), changed.id()).orElse(null);
         if (current == null) {
@@ -231,13 +231,13 @@ final class Registrations {
     }
 
     /** Returns all registrations, without the instances that are being deregistered. */
-    List<Registration> all() {
+    List<OwnedInstance> all() {
         return List.copyOf(all);
     }
 
     /** Returns the registrations of one service, or all if it is null. */
-    List<Registration> of(@Nullable String service) {
-        List<Registration> selected = new ArrayList<>(all);
+    List<OwnedInstance> of(@Nullable String service) {
+        List<OwnedInstance> selected = new ArrayList<>(all);
         selected.removeIf(one -> service != null && !one.service().equals(service));
         if (service != null && selected.isEmpty()) {
             throw UnknownServiceException.service(service);
@@ -245,7 +245,7 @@ final class Registrations {
         return selected;
     }
 
-    Registration require(String service, String id) {
+    OwnedInstance require(String service, String id) {
         return find(service, id).orElseThrow(() -> UnknownServiceException.instance(service, id));
     }
 
@@ -263,7 +263,7 @@ final class Registrations {
     /** Applies a change of the host's addresses. */
     void refresh() {
         onChange.run();
-        for (Registration registration : all) {
+        for (OwnedInstance registration : all) {
             registration.refresh();
             index(registration);
             registration.modes().resumeMaintenance(savedMaintenance.remove(registration.name()));
@@ -284,18 +284,18 @@ final class Registrations {
         if (find(definition.name(), id).isEmpty()) {
             requireAllowed(named.checks());
             requireRoom(1, named.checks().size(), named.heapBytes());
-            Registration added = add(named, Source.REQUEST);
+            OwnedInstance added = add(named, Source.REQUEST);
             added.modes().setRegistrationUser(user);
             startAfterDeparture(added, named.name() + "/" + id);
             return true;
         }
-        Registration existing = requireChangeable(definition.name(), id);
+        OwnedInstance existing = requireChangeable(definition.name(), id);
         boolean changed = change(existing, keepChecks ? withOtherChecks(named, existing) : named, user);
         existing.checks().processAnnounced();
         return changed;
     }
 
-    private static ServiceDefinition withOtherChecks(ServiceDefinition definition, Registration existing) {
+    private static ServiceDefinition withOtherChecks(ServiceDefinition definition, OwnedInstance existing) {
         Set<String> ids = definition.checks().stream().map(CheckDefinition::id).collect(Collectors.toSet());
         List<CheckDefinition> checks = new ArrayList<>(existing.declared().checks());
         checks.removeIf(check -> ids.contains(check.id()) || SavedDefinitions.standsForService(check));
@@ -309,17 +309,17 @@ final class Registrations {
      *
      * @param deregister has to {@link #remove} the registration
      */
-    Reconfiguration reconfigure(List<ServiceDefinition> definitions, Consumer<Registration> deregister) {
+    ReloadResult reconfigure(List<ServiceDefinition> definitions, Consumer<OwnedInstance> deregister) {
         // The next start does not know the addresses yet.
         requireDistinct(definitions, new HostAddresses());
         HostAddresses addresses = shared.addresses();
         Map<String, ServiceDefinition> wanted = requireDistinct(definitions, addresses);
-        List<Registration> replaced = all.stream()
+        List<OwnedInstance> replaced = all.stream()
                 .filter(one -> one.isConfigured() || wanted.containsKey(addresses.nameOf(one.declared())))
                 .toList();
         List<String> changed = new ArrayList<>();
         List<String> removed = new ArrayList<>();
-        for (Registration registration : replaced) {
+        for (OwnedInstance registration : replaced) {
             String name = addresses.nameOf(registration.declared());
             ServiceDefinition definition = wanted.remove(name);
             if (definition == null) {
@@ -331,12 +331,12 @@ final class Registrations {
             }
         }
         wanted.forEach((name, definition) -> startAfterDeparture(add(definition, Source.CONFIGURATION), name));
-        return new Reconfiguration(List.copyOf(wanted.keySet()), changed, removed);
+        return new ReloadResult(List.copyOf(wanted.keySet()), changed, removed);
     }
 
     /** Adds a check to an instance, or replaces the one with the same id. */
     boolean addCheck(String service, String id, CheckDefinition check, String user) {
-        Registration registration = requireChangeable(service, id);
+        OwnedInstance registration = requireChangeable(service, id);
         List<CheckDefinition> checks = changeableChecks(registration);
         checks.removeIf(other -> other.id().equals(check.id()));
         checks.add(check);
@@ -344,7 +344,7 @@ final class Registrations {
     }
 
     boolean removeCheck(String service, String id, String checkId, String user) {
-        Registration registration = requireChangeable(service, id);
+        OwnedInstance registration = requireChangeable(service, id);
         List<CheckDefinition> checks = changeableChecks(registration);
         if (!checks.removeIf(check -> check.id().equals(checkId))) {
             throw UnknownServiceException.check(registration.declared(), checkId);
@@ -352,7 +352,7 @@ final class Registrations {
         return change(registration, registration.declared().withChecks(checks), user);
     }
 
-    private static List<CheckDefinition> changeableChecks(Registration registration) {
+    private static List<CheckDefinition> changeableChecks(OwnedInstance registration) {
         List<CheckDefinition> checks = registration.declared().checks();
         if (checks.stream().anyMatch(SavedDefinitions::standsForService)) {
             throw new InvalidServiceException(
@@ -361,7 +361,7 @@ final class Registrations {
         return new ArrayList<>(checks);
     }
 
-    private boolean change(Registration registration, ServiceDefinition definition, String user) {
+    private boolean change(OwnedInstance registration, ServiceDefinition definition, String user) {
         requireAllowed(definition.checks());
         if (definition.equals(registration.declared())) {
             return false;
@@ -385,7 +385,7 @@ final class Registrations {
      * Removes an instance. It is deregistered with {@code departure}; until that has completed, the same id is not
      * registered again.
      */
-    Future<Void> remove(Registration registration, Future<Void> departure) {
+    Future<Void> remove(OwnedInstance registration, Future<Void> departure) {
         String key = registration.name();
         all.remove(registration);
         onChange.run();
@@ -399,8 +399,8 @@ final class Registrations {
     }
 
     /** Returns an instance, unless the agent's configuration defines it. */
-    Registration requireChangeable(String service, String id) {
-        Registration registration = require(service, id);
+    OwnedInstance requireChangeable(String service, String id) {
+        OwnedInstance registration = require(service, id);
         if (registration.isConfigured()) {
             throw new InvalidServiceException("service " + registration.name()
                     + " is defined by the agent's flags or services file: change it there, or use maintenance mode to"
@@ -409,11 +409,11 @@ final class Registrations {
         return registration;
     }
 
-    Optional<Registration> find(String service, String id) {
+    Optional<OwnedInstance> find(String service, String id) {
         return byName.find(service + "/" + id).stream().findFirst();
     }
 
-    private void startAfterDeparture(Registration added, String key) {
+    private void startAfterDeparture(OwnedInstance added, String key) {
         Future<Void> departure = leaving.get(key);
         if (departure != null) {
             added.markAsSuccessor();
@@ -424,7 +424,7 @@ final class Registrations {
     }
 
     /** The id of a configured service can derive from its address, which it gets now. */
-    private void start(Registration added) {
+    private void start(OwnedInstance added) {
         added.refresh();
         if (added.isConfigured() && contains(added)) {
             index(added);

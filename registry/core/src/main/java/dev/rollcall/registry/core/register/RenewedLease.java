@@ -1,9 +1,9 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.LeaseKeeper;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.LeaseKeeper;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 /** Thrown if a change of an instance that another agent owns, or none, is not possible now. The message says what to do. */
 public final class RequestFailedException extends RuntimeException {

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.core.checks.ReportedStatus;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one instance that outlasts a restart of the agent. It is saved under {@link Registration#stableName}.
+ * The state of one instance that outlasts a restart of the agent. It is saved under {@link OwnedInstance#stableName}.
  *
  * @param name service and id at the time of the save, under which its maintenance mode is saved
  * @param drained whether a drain was requested and not undone

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.core.checks.ReportedStatus;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.JsonReader;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.check.ReportedStatus;
+import dev.rollcall.registry.core.checks.ReportedStatus;
 import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maintenance reason by service and id, for example {@code web/web-1}
  * @param agentMaintenance reason of the maintenance mode of the whole agent; null if it is off
- * @param instances by {@link Registration#stableName}
+ * @param instances by {@link OwnedInstance#stableName}
  * @param handover empty unless the agent has stopped with a handover
  */
 record SavedServices(
@@ -48,7 +48,7 @@ record SavedServices(
     /**
      * The new state of one instance.
      *
-     * @param key see {@link Registration#stableName}
+     * @param key see {@link OwnedInstance#stableName}
      * @param redefined whether {@code service} replaces the saved definition
      * @param service null if the instance is deregistered or configured, or is not redefined
      * @param maintenance reason of its maintenance mode; null if it is off

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.BufferedWriter;
@@ -55,7 +55,7 @@ final class SavedServicesFile {
     /** The saves that callers wait for, by the number of changes that each has to include. */
     private final NavigableMap<Long, Promise<Void>> waiters = new TreeMap<>();
     /** Instances with unwritten changes, and whether their definition is among these. */
-    private final Map<Registration, Boolean> unwritten = new LinkedHashMap<>();
+    private final Map<OwnedInstance, Boolean> unwritten = new LinkedHashMap<>();
     /** Whether the next save has to replace the file. */
     private boolean outdated = true;
 
@@ -174,7 +174,7 @@ final class SavedServicesFile {
     }
 
     /** Records a change of one instance, which the next {@link #save} writes. */
-    void changed(Registration registration, boolean redefined) {
+    void changed(OwnedInstance registration, boolean redefined) {
         changes++;
         outdated |= content.size() <= FEW_SERVICES;
         unwritten.merge(registration, redefined, Boolean::logicalOr);
@@ -184,7 +184,7 @@ final class SavedServicesFile {
      * Records a report that has only renewed the TTL of a check. These are frequent, so they are written at most once a
      * second and not synced: the page cache outlasts the process. If they are lost, a TTL ends early.
      */
-    void renewed(Registration registration) {
+    void renewed(OwnedInstance registration) {
         if (lock != null) {
             unwritten.putIfAbsent(registration, false);
             writeRenewals();

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.Pacing;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.Pacing;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.Sites;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

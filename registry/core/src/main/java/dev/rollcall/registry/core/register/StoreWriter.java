@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue;
 import io.vertx.core.Future;
 import java.util.List;
 

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.WarmUp;
+import dev.rollcall.registry.platform.loop.EventLoop;
 
 /**
  * Advances the {@link WarmUp} of one instance. The time of a step begins when the store has its weight. So no step passes while the

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 

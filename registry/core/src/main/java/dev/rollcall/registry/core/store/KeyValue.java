@@ -1,4 +1,4 @@
-package dev.rollcall.registry.port;
+package dev.rollcall.registry.core.store;
 
 import io.vertx.core.Future;
 import java.util.List;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.port;
+package dev.rollcall.registry.core.store;
 
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.storage.api.GrpcStatus;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 

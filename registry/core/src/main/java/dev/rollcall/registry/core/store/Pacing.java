@@ -1,7 +1,7 @@
-package dev.rollcall.registry.port;
+package dev.rollcall.registry.core.store;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 

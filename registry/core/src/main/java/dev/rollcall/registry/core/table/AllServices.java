@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.table.Lookup.Version;
-import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.core.table.Lookup.Version;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import java.util.function.Predicate;
 
@@ -34,7 +34,7 @@ public final class AllServices {
      *
      * @param listener called on the caller's context
      */
-    public Subscription subscribeAll(Runnable listener) {
+    public TableSubscription subscribeAll(Runnable listener) {
         return table.observe(UpdateNotifier.ALL, (none, reset) -> listener.run());
     }
 

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.table.records.ServiceUses;
+import dev.rollcall.registry.core.table.records.ServiceUses;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 /** Receives updates of one service, in order, on the context that subscribed. */
 public interface EndpointListener {

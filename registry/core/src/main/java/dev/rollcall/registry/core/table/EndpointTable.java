@@ -1,20 +1,20 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.liveness.Prober;
+import dev.rollcall.registry.core.liveness.SuspectKeeper;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.records.Following;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
+import dev.rollcall.registry.core.table.records.OmissionWatch;
+import dev.rollcall.registry.core.table.records.StoredLists;
+import dev.rollcall.registry.core.table.records.TableScope;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
-import dev.rollcall.registry.table.corrections.Prober;
-import dev.rollcall.registry.table.corrections.SuspectKeeper;
-import dev.rollcall.registry.table.records.Following;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.NotLoadedException;
-import dev.rollcall.registry.table.records.OmissionWatch;
-import dev.rollcall.registry.table.records.StoredLists;
-import dev.rollcall.registry.table.records.TableScope;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashSet;
@@ -305,7 +305,7 @@ public final class EndpointTable implements Lookup {
     }
 
     @Override
-    public Subscription subscribe(String service, EndpointListener listener) {
+    public TableSubscription subscribe(String service, EndpointListener listener) {
         return observe(service, (view, reset) -> {
             noteUse(view);
             listener.changed(view, reset);
@@ -313,7 +313,7 @@ public final class EndpointTable implements Lookup {
     }
 
     @Override
-    public Subscription observe(String service, EndpointListener listener) {
+    public TableSubscription observe(String service, EndpointListener listener) {
         Subscriber subscriber = new Subscriber(loop.callersLoop()::run, listener);
         loop.run(() -> {
             topics.add(service, subscriber);

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import dev.rollcall.registry.model.Failure;
 import java.util.HashMap;

@@ -1,15 +1,15 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.core.liveness.CorrectedList;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
+import dev.rollcall.registry.core.table.records.RecordReader;
+import dev.rollcall.registry.core.table.records.TableScope;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.corrections.CorrectedList;
-import dev.rollcall.registry.table.records.NotLoadedException;
-import dev.rollcall.registry.table.records.RecordReader;
-import dev.rollcall.registry.table.records.TableScope;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;

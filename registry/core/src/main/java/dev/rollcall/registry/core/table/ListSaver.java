@@ -1,14 +1,14 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.SavedListsFile;
+import dev.rollcall.registry.core.table.records.SavedTime;
+import dev.rollcall.registry.core.table.records.ServiceUses;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.SavedListsFile;
-import dev.rollcall.registry.table.records.SavedTime;
-import dev.rollcall.registry.table.records.ServiceUses;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +26,9 @@ public interface Lookup {
      *
      * @param listener called on the caller's context
      */
-    Subscription subscribe(String service, EndpointListener listener);
+    TableSubscription subscribe(String service, EndpointListener listener);
 
-    default Subscription subscribe(Target target, EndpointListener listener) {
+    default TableSubscription subscribe(Target target, EndpointListener listener) {
         return site(target.site()).subscribe(target.service(), listener);
     }
 
@@ -40,9 +40,9 @@ public interface Lookup {
     }
 
     /** Like {@link #subscribe}, with the difference of {@link #inspect}. */
-    Subscription observe(String service, EndpointListener listener);
+    TableSubscription observe(String service, EndpointListener listener);
 
-    default Subscription observe(Target target, EndpointListener listener) {
+    default TableSubscription observe(Target target, EndpointListener listener) {
         return site(target.site()).observe(target.service(), listener);
     }
 

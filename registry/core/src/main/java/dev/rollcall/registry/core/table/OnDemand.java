@@ -1,6 +1,6 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.table.records.HoldOptions;
+import dev.rollcall.registry.core.table.records.HoldOptions;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.BooleanSupplier;

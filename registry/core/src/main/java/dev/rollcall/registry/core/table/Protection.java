@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 /** What a table does about records that the store cannot confirm. */
 public enum Protection {

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public final class ReadBarrier {
             return Future.succeededFuture();
         }
         Promise<Void> gone = Promise.promise();
-        Subscription subscription = table.observe(service, (view, reset) -> {
+        TableSubscription subscription = table.observe(service, (view, reset) -> {
             if (view.instances().stream().noneMatch(instance -> instance.id().equals(id))) {
                 gone.tryComplete();
             }

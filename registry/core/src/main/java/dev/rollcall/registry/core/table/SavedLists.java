@@ -1,14 +1,14 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.core.liveness.UnconfirmedRecords;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.ListAge;
+import dev.rollcall.registry.core.table.records.SavedListsFile;
+import dev.rollcall.registry.core.table.records.SavedTime;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.corrections.UnconfirmedRecords;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.ListAge;
-import dev.rollcall.registry.table.records.SavedListsFile;
-import dev.rollcall.registry.table.records.SavedTime;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;

@@ -1,5 +1,8 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
+import dev.rollcall.registry.core.liveness.CorrectedList;
+import dev.rollcall.registry.core.table.ranks.Ranks;
+import dev.rollcall.registry.core.table.ranks.SiteMerge;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
@@ -7,9 +10,6 @@ import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.corrections.CorrectedList;
-import dev.rollcall.registry.table.ranks.Ranks;
-import dev.rollcall.registry.table.ranks.SiteMerge;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;

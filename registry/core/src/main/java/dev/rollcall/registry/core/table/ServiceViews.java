@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import java.util.LinkedHashSet;
 import java.util.Set;

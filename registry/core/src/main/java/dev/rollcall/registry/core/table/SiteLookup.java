@@ -1,8 +1,8 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ final class SiteLookup implements Lookup {
     }
 
     @Override
-    public Subscription subscribe(String service, EndpointListener listener) {
+    public TableSubscription subscribe(String service, EndpointListener listener) {
         return observe(service, (view, reset) -> {
             local.noteUse(view);
             listener.changed(view, reset);
@@ -101,9 +101,9 @@ final class SiteLookup implements Lookup {
     }
 
     @Override
-    public Subscription observe(String service, EndpointListener listener) {
+    public TableSubscription observe(String service, EndpointListener listener) {
         Subscriber subscriber = new Subscriber(sites.loop.callersLoop()::run, listener);
-        List<Subscription> subscriptions = new ArrayList<>();
+        List<TableSubscription> subscriptions = new ArrayList<>();
         Runnable follow = () -> resubscribe(service, subscriber, subscriptions);
         sites.loop.run(() -> {
             sites.listeners.add(follow);
@@ -113,14 +113,14 @@ final class SiteLookup implements Lookup {
             subscriber.close();
             sites.loop.run(() -> {
                 sites.listeners.remove(follow);
-                subscriptions.forEach(Subscription::close);
+                subscriptions.forEach(TableSubscription::close);
             });
         };
     }
 
     /** Subscribes to the tables that the name stands for, on their loop. */
-    private void resubscribe(String service, Subscriber subscriber, List<Subscription> subscriptions) {
-        subscriptions.forEach(Subscription::close);
+    private void resubscribe(String service, Subscriber subscriber, List<TableSubscription> subscriptions) {
+        subscriptions.forEach(TableSubscription::close);
         subscriptions.clear();
         // An unknown site has its empty list as soon as the local table is ready.
         for (String site : parts().isEmpty() ? List.of("") : parts()) {

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import java.lang.ref.SoftReference;
 import java.util.function.Function;

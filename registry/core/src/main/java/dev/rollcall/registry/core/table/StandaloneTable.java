@@ -1,9 +1,9 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.SiteCopy;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;

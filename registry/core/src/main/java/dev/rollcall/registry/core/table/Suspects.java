@@ -1,12 +1,12 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.core.liveness.LossConfirmation;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.liveness.SuspectKeeper;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.corrections.LossConfirmation;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
-import dev.rollcall.registry.table.corrections.SuspectKeeper;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.Map;
 

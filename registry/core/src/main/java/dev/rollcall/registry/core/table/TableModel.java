@@ -1,12 +1,12 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.table.corrections.CorrectedList;
-import dev.rollcall.registry.table.corrections.Corrections;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
-import dev.rollcall.registry.table.corrections.UnconfirmedRecords;
-import dev.rollcall.registry.table.records.ListListener;
-import dev.rollcall.registry.table.records.Omissions;
-import dev.rollcall.registry.table.records.StoredLists;
+import dev.rollcall.registry.core.liveness.CorrectedList;
+import dev.rollcall.registry.core.liveness.Corrections;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.liveness.UnconfirmedRecords;
+import dev.rollcall.registry.core.table.records.ListListener;
+import dev.rollcall.registry.core.table.records.Omissions;
+import dev.rollcall.registry.core.table.records.StoredLists;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.table.records.Omissions;
-import dev.rollcall.registry.table.records.StoredLists;
+import dev.rollcall.registry.core.table.records.Omissions;
+import dev.rollcall.registry.core.table.records.StoredLists;
 import java.lang.ref.SoftReference;
 import java.util.Collection;
 import java.util.List;

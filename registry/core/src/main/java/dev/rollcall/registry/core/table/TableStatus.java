@@ -1,8 +1,8 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.TableScope;
 import dev.rollcall.registry.model.BudgetShares;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.TableScope;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

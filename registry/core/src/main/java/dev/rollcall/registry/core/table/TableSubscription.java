@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 /** A subscription to a service of the endpoint table. */
-public interface Subscription {
+public interface TableSubscription {
     /** Cancels the subscription. If called on the subscriber's context, no delivery follows. */
     void close();
 }

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.heap.HeapShares;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.Future;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -130,8 +130,10 @@ public final class Targets {
      * @param subscribe {@link Lookup#subscribe} or {@link Lookup#observe}
      * @throws LimitException if it has a subset that is not followed yet, and no memory is left for that
      */
-    public Subscription subscribe(
-            List<Target> candidates, BiFunction<Target, EndpointListener, Subscription> subscribe, Listener listener) {
+    public TableSubscription subscribe(
+            List<Target> candidates,
+            BiFunction<Target, EndpointListener, TableSubscription> subscribe,
+            Listener listener) {
         Target first = candidates.get(0);
         if (candidates.size() == 1 && first.isWhole()) {
             return subscribe.apply(first, (view, reset) -> listener.changed(first, view.select(first), reset));
@@ -202,8 +204,8 @@ public final class Targets {
     }
 
     /** One subscriber with the services of its candidates. Confined to the event loop that has subscribed. */
-    private final class Follower implements Subscription {
-        final List<Subscription> subscriptions = new ArrayList<>();
+    private final class Follower implements TableSubscription {
+        final List<TableSubscription> subscriptions = new ArrayList<>();
         private final Map<Target, ServiceView> services = new HashMap<>();
         private final List<Subset> candidates;
         private final Listener listener;
@@ -256,7 +258,7 @@ public final class Targets {
 
         @Override
         public void close() {
-            subscriptions.forEach(Subscription::close);
+            subscriptions.forEach(TableSubscription::close);
             candidates.forEach(Targets.this::release);
             candidates.clear();
         }

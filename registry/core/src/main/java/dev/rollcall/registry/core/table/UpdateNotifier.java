@@ -1,8 +1,8 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.common.heap.ShrinkingSet;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.table.records.Following;
+import dev.rollcall.registry.core.table.records.Following;
+import dev.rollcall.registry.platform.heap.ShrinkingSet;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -3,6 +3,6 @@
  * three stages: {@code records}, {@code corrections} and {@code ranks}.
  */
 @NullMarked
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import org.jspecify.annotations.NullMarked;

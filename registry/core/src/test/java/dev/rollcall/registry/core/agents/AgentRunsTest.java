@@ -1,11 +1,11 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Future;

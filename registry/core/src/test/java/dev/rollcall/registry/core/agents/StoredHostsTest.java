@@ -1,14 +1,14 @@
-package dev.rollcall.registry.agents;
+package dev.rollcall.registry.core.agents;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.agents.Nodes.Agent;
-import dev.rollcall.registry.agents.Nodes.Host;
+import dev.rollcall.registry.core.agents.Nodes.Agent;
+import dev.rollcall.registry.core.agents.Nodes.Host;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.model.CheckAction.Command;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.JvmHosts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.fixture.JvmHosts;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.StatusCodes;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -1,18 +1,18 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.StatusCodes;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

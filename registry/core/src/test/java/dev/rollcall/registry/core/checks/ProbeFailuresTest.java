@@ -1,8 +1,8 @@
-package dev.rollcall.registry.check;
+package dev.rollcall.registry.core.checks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import io.netty.channel.ChannelException;
 import java.io.IOException;
 import java.net.BindException;

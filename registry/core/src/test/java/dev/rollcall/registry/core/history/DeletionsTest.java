@@ -1,21 +1,21 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.agents.ExternalNode;
-import dev.rollcall.registry.election.RecorderElection.Delay;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.history.RecordingSession.Limits;
-import dev.rollcall.registry.local.ExternalService;
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.agents.ExternalNode;
+import dev.rollcall.registry.core.election.RecorderElection.Delay;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.history.RecordingSession.Limits;
+import dev.rollcall.registry.core.register.ExternalService;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Set;

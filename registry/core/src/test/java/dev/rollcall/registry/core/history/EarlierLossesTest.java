@@ -1,22 +1,22 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.election.RecorderElection.Delay;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.Tables;
-import dev.rollcall.registry.history.HistoryReader.Query;
-import dev.rollcall.registry.history.RecordingSession.Limits;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.election.RecorderElection.Delay;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.history.HistoryReader.Query;
+import dev.rollcall.registry.core.history.RecordingSession.Limits;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.Protection;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.Protection;
-import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,9 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -10,7 +11,6 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 

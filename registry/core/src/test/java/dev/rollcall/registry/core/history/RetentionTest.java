@@ -1,4 +1,4 @@
-package dev.rollcall.registry.history;
+package dev.rollcall.registry.core.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,16 +1,16 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.Probe;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.Probe;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.fixture.ManualLoop;
+import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.table.corrections;
+package dev.rollcall.registry.core.liveness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import java.util.List;

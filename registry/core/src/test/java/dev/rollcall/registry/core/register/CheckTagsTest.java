@@ -1,12 +1,13 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.register.ManualCluster.Agent;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckSummary;
@@ -14,7 +15,6 @@ import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,14 +1,14 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.registry.core.agents.AgentRecord;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.register.ManualCluster.Agent;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceRecord;

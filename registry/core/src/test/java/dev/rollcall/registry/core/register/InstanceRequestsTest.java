@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.register.ManualCluster.Agent;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -251,7 +251,7 @@ class InstanceRequestsTest {
         owner.get(override(set(Part.WEIGHT, null)));
         long before = cluster.store.revision();
 
-        Reconfiguration done = owner.get(agent -> agent.services
+        ReloadResult done = owner.get(agent -> agent.services
                 .registrar()
                 .reconfigure(List.of(
                         ServiceDefinition.named("web")
@@ -262,7 +262,7 @@ class InstanceRequestsTest {
                         same,
                         ServiceDefinition.named("new").port(3).build())));
         cluster.advance(ofSeconds(3));
-        assertEquals(new Reconfiguration(List.of("new/new-10-0-0-5-3"), List.of("web/w1"), List.of("old/o1")), done);
+        assertEquals(new ReloadResult(List.of("new/new-10-0-0-5-3"), List.of("web/w1"), List.of("old/o1")), done);
         assertEquals(List.of("v2"), web().tags());
         assertEquals(7, web().weight());
         assertEquals(3, cluster.store.keys("rollcall/endpoints/").size());

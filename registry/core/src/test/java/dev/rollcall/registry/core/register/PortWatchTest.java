@@ -1,12 +1,13 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.register.ManualCluster.Agent;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failure;
@@ -14,7 +15,6 @@ import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.io.IOException;

@@ -1,12 +1,12 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.agents.AgentList;
-import dev.rollcall.registry.agents.VanishedAgents;
-import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.registry.core.agents.AgentList;
+import dev.rollcall.registry.core.agents.VanishedAgents;
+import dev.rollcall.registry.core.register.ManualCluster.Agent;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.Future;
 import java.io.IOException;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.ServiceDefinition;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Path;

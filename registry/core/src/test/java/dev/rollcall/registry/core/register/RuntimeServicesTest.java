@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -6,15 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.InMemoryKeyValue.Commit;
-import dev.rollcall.registry.fixture.Tables;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.Registry;
+import dev.rollcall.registry.core.checks.CheckView;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Commit;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -23,6 +22,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;

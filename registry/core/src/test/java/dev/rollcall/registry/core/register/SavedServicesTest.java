@@ -1,19 +1,18 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.check.CheckView;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.check.ReportedStatus;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Tables;
-import dev.rollcall.registry.fixture.VertxHosts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.Registry;
+import dev.rollcall.registry.core.checks.CheckView;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.checks.ReportedStatus;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
@@ -24,6 +23,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusCodes;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.StringWriter;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.local.ManualCluster.Agent;
+import dev.rollcall.registry.core.register.ManualCluster.Agent;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;

@@ -1,14 +1,14 @@
-package dev.rollcall.registry.local;
+package dev.rollcall.registry.core.register;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValue.TxnResult;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.ManualLoop;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.store.KeyValue.TxnResult;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.common.crowd.AdmissionQueue;
-import dev.rollcall.common.crowd.AdmissionTicks;
+import dev.rollcall.storage.api.pacing.AdmissionQueue;
+import dev.rollcall.storage.api.pacing.AdmissionTicks;
 import java.util.ArrayDeque;
 import java.util.Queue;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import java.util.List;
 import java.util.function.LongConsumer;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.common.crowd.Crowd;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;

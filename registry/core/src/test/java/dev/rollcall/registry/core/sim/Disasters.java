@@ -1,6 +1,9 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.Protection;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
@@ -8,9 +11,6 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.AllServices;
-import dev.rollcall.registry.table.Protection;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;

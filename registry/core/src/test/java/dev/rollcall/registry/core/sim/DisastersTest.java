@@ -1,8 +1,13 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.Protection;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.Suspects;
+import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.ServiceRules;
@@ -10,11 +15,6 @@ import dev.rollcall.registry.model.ServiceUsers;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.Protection;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Suspects;
-import dev.rollcall.registry.table.Targets;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
+import dev.rollcall.registry.core.sim.App.Reason;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.sim.App.Reason;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

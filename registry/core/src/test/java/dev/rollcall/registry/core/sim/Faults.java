@@ -1,7 +1,7 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
+import dev.rollcall.registry.core.sim.App.Reason;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.sim.App.Reason;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

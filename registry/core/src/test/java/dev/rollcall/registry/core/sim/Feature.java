@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 /** An effect that the simulator has observed in the product. An injected fault alone does not show that an invariant was tested. */
 enum Feature {

@@ -1,18 +1,18 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.heartbeat.HeartbeatInstances;
-import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.register.OverrideChange;
+import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.time.Instant;

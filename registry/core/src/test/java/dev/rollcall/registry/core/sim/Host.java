@@ -1,15 +1,15 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.registry.local.LocalServices;
-import dev.rollcall.registry.local.Reconfiguration;
+import dev.rollcall.registry.core.register.LocalServices;
+import dev.rollcall.registry.core.register.ReloadResult;
+import dev.rollcall.registry.core.sim.App.Reason;
+import dev.rollcall.registry.core.sim.App.State;
+import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.sim.App.Reason;
-import dev.rollcall.registry.sim.App.State;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -214,7 +214,7 @@ final class Host {
         }
     }
 
-    private void reloaded(Reconfiguration done) {
+    private void reloaded(ReloadResult done) {
         done.added().forEach(instance -> world.occurred(Feature.RELOAD_ADDED));
         done.changed().forEach(instance -> world.occurred(Feature.RELOAD_CHANGED));
         done.removed().forEach(instance -> world.occurred(Feature.RELOAD_REMOVED));

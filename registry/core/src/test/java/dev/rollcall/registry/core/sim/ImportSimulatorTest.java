@@ -1,10 +1,11 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.imports.AbandonedImports;
-import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.registry.core.imports.AbandonedImports;
+import dev.rollcall.registry.core.imports.Importer;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -12,7 +13,6 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
+import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.TableSnapshot;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

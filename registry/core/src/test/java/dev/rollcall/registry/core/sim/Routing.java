@@ -1,10 +1,10 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Objects;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,13 +1,13 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.registry.agents.AgentRecord;
-import dev.rollcall.registry.history.HistoryEvent;
-import dev.rollcall.registry.history.HistoryReader;
-import dev.rollcall.registry.history.InstanceChange;
+import dev.rollcall.registry.core.agents.AgentRecord;
+import dev.rollcall.registry.core.history.HistoryEvent;
+import dev.rollcall.registry.core.history.HistoryReader;
+import dev.rollcall.registry.core.history.InstanceChange;
+import dev.rollcall.registry.core.sim.App.Reason;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.sim.App.Reason;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;

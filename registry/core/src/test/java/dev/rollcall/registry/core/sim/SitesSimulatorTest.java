@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
 import static dev.rollcall.registry.model.Status.DRAINING;
 import static dev.rollcall.registry.model.Status.PASSING;
@@ -6,17 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.table.Suspects;
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState.Phase;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.model.Split;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.Suspects;
-import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.IdentityHashMap;

@@ -1,14 +1,14 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.registry.mirror.CatchUp;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Grant;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValue.WatchHandler;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.port.Pacing;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Grant;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.store.KeyValue.Watch;
+import dev.rollcall.registry.core.store.KeyValue.WatchHandler;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.Pacing;
+import dev.rollcall.registry.core.store.mirror.CatchUp;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.InvocationHandler;

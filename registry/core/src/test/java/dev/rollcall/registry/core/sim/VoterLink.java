@@ -1,15 +1,15 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
-import dev.rollcall.registry.mirror.CatchUp;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValue.WatchHandler;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.port.Pacing;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Watch;
+import dev.rollcall.registry.core.store.KeyValue.WatchHandler;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.Pacing;
+import dev.rollcall.registry.core.store.mirror.CatchUp;
+import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.Method;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.registry.local.OverrideChange;
-import dev.rollcall.registry.local.RequestFailedException;
+import dev.rollcall.registry.core.register.OverrideChange;
+import dev.rollcall.registry.core.register.RequestFailedException;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;

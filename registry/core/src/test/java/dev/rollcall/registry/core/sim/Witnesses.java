@@ -1,12 +1,12 @@
-package dev.rollcall.registry.sim;
+package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.common.crowd.MissingAgents;
-import dev.rollcall.registry.check.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.storage.api.pacing.MissingAgents;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

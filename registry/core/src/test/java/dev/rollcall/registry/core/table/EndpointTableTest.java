@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.Tables;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -99,7 +99,7 @@ class EndpointTableTest {
     void notifiesSubscribersOfAllServices() {
         startWith("a");
         AtomicInteger calls = new AtomicInteger();
-        Subscription all = table.all().subscribeAll(calls::incrementAndGet);
+        TableSubscription all = table.all().subscribeAll(calls::incrementAndGet);
         Await.until("first call", () -> calls.get() == 1);
         Records.put(store, "payments", "x");
         Await.until("call after a change", () -> calls.get() == 2);
@@ -147,7 +147,7 @@ class EndpointTableTest {
     @Test
     void notifiesSubscribersOfCurrentStateAndEachChange() {
         startWith("a");
-        Subscription subscription = table.subscribe("orders", this::notify);
+        TableSubscription subscription = table.subscribe("orders", this::notify);
         Await.until("first notification", () -> notifications.size() == 1);
         Records.put(store, "orders", "b");
         Await.until("notification of the change", () -> notifications.size() == 2);

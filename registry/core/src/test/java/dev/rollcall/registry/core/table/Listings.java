@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
-import dev.rollcall.registry.table.records.ListLoad;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
+import dev.rollcall.registry.core.table.records.ListLoad;
 import java.util.Set;
 
 /** Loads lists that are in memory into a table model. */

@@ -1,18 +1,18 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

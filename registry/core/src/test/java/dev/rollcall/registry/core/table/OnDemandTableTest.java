@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -7,21 +7,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult;
-import dev.rollcall.registry.check.Probe;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.JvmHosts;
-import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.core.checks.CheckResult;
+import dev.rollcall.registry.core.checks.Probe;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.JvmHosts;
+import dev.rollcall.registry.core.fixture.ManualLoop;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.records.Freshness;
-import dev.rollcall.registry.table.records.NotLoadedException;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

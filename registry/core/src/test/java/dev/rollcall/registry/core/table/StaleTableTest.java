@@ -1,18 +1,18 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.Tables;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.ManualLoop;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Proxy;

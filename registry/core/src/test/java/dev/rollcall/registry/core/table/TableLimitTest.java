@@ -1,20 +1,20 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.table.records.Omissions;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
-import dev.rollcall.registry.table.records.Omissions;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;

@@ -1,15 +1,15 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.InMemoryKeyValue.Listing;
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.liveness.MassLossProtection;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.corrections.MassLossProtection;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;

@@ -1,15 +1,15 @@
-package dev.rollcall.registry.table;
+package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.records.NotLoadedException;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,7 +25,7 @@ class TargetsTest {
     private final Map<String, EndpointListener> listeners = new HashMap<>();
     private final List<String> events = new ArrayList<>();
 
-    private Subscription follow(String text) {
+    private TableSubscription follow(String text) {
         return targets.subscribe(
                 Target.candidates(text),
                 (service, listener) -> {
@@ -59,7 +59,7 @@ class TargetsTest {
         RetainedHeap heap = new RetainedHeap(many);
         ServiceView db = view("db", "primary", "standby");
         for (int round = 0; round < 5; round++) {
-            List<Subscription> open = new ArrayList<>();
+            List<TableSubscription> open = new ArrayList<>();
             for (int i = 0; i < 1_000; i++) {
                 open.add(many.subscribe(
                         Target.candidates("db?zone=&zone=z" + round + "-" + i),
@@ -70,7 +70,7 @@ class TargetsTest {
                         (target, view, reset) -> {}));
             }
             heap.assertWithin(many.bytes());
-            open.stream().skip(10).forEach(Subscription::close);
+            open.stream().skip(10).forEach(TableSubscription::close);
             heap.assertWithin(many.bytes());
         }
     }
@@ -90,10 +90,10 @@ class TargetsTest {
 
     @Test
     void limitRefusesOnlyNewSubsets() {
-        List<Subscription> open = List.of(follow("a.db"), follow("a.db"), follow("web"));
+        List<TableSubscription> open = List.of(follow("a.db"), follow("a.db"), follow("web"));
         assertThrows(Targets.LimitException.class, () -> follow("b.db"));
-        open.forEach(Subscription::close);
-        open.forEach(Subscription::close);
+        open.forEach(TableSubscription::close);
+        open.forEach(TableSubscription::close);
         assertEquals(0, targets.bytes());
         assertEquals(Map.of(), listeners);
     }

@@ -1,4 +1,4 @@
-package dev.rollcall.common.heap;
+package dev.rollcall.registry.platform.heap;
 
 /** Measures the free heap of this process. */
 public final class FreeHeap {

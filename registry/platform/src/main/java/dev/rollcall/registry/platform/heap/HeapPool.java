@@ -1,4 +1,4 @@
-package dev.rollcall.common.heap;
+package dev.rollcall.registry.platform.heap;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

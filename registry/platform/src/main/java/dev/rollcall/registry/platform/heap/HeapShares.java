@@ -1,6 +1,6 @@
-package dev.rollcall.common.heap;
+package dev.rollcall.registry.platform.heap;
 
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.runtime.Platform;
 
 /**
  * Maximum heap use of each part of the agent. Large heaps use fixed sizes; small heaps are divided proportionally.

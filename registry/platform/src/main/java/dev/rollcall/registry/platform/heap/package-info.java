@@ -1,5 +1,5 @@
 /** The division of the heap among the parts of an agent. */
 @NullMarked
-package dev.rollcall.common.heap;
+package dev.rollcall.registry.platform.heap;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.platform.loop;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

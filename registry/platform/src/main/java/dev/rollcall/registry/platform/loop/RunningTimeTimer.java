@@ -1,4 +1,4 @@
-package dev.rollcall.common.store;
+package dev.rollcall.registry.platform.loop;
 
 import java.util.concurrent.TimeUnit;
 

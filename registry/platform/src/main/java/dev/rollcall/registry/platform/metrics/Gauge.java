@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.metrics;
+package dev.rollcall.registry.platform.metrics;
 
 /** A value that can increase and decrease. Thread-safe. */
 public final class Gauge {

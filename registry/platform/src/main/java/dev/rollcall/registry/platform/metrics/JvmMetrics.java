@@ -1,6 +1,6 @@
-package dev.rollcall.agent.base.metrics;
+package dev.rollcall.registry.platform.metrics;
 
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.runtime.Platform;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.binder.jvm.ClassLoaderMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base.metrics;
+package dev.rollcall.registry.platform.metrics;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;

@@ -1,5 +1,5 @@
 /** The registry of metrics. */
 @NullMarked
-package dev.rollcall.agent.base.metrics;
+package dev.rollcall.registry.platform.metrics;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.process;
 
 import java.io.PrintStream;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** Runs the commands of the program. Found by {@link java.util.ServiceLoader}, so that an agent loads none of them. */
-public interface CommandRunner {
+public interface CommandEntry {
     /**
      * Runs a command line and returns the exit code.
      *

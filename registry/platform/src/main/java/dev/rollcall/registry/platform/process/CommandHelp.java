@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.process;
 
 import java.util.ArrayList;
 import java.util.List;

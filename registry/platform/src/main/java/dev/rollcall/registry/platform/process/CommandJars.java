@@ -1,6 +1,6 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.process;
 
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.registry.platform.runtime.Platform;
 import java.io.File;
 import java.net.MalformedURLException;
 import java.net.URI;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.process;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -1,4 +1,4 @@
-package dev.rollcall.common.text;
+package dev.rollcall.registry.platform.runtime;
 
 import java.util.HashMap;
 import java.util.Map;

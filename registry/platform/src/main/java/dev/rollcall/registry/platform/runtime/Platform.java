@@ -1,4 +1,4 @@
-package dev.rollcall.common.platform;
+package dev.rollcall.registry.platform.runtime;
 
 import java.io.IOException;
 import java.nio.file.Path;

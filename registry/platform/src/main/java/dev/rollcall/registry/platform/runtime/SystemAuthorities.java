@@ -1,6 +1,6 @@
-package dev.rollcall.common.platform;
+package dev.rollcall.registry.platform.runtime;
 
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;

@@ -1,5 +1,5 @@
 /** What differs between a JVM and the native executable. */
 @NullMarked
-package dev.rollcall.common.platform;
+package dev.rollcall.registry.platform.runtime;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.settings;
 
 /**
  * An invalid flag, variable or configuration file. The message is one line that names the error and its fix; the process

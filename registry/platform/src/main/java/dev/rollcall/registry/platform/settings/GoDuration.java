@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.settings;
 
 import java.math.BigDecimal;
 import java.time.Duration;

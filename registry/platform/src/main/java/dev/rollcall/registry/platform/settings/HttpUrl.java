@@ -1,7 +1,7 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.settings;
 
-import dev.rollcall.common.text.HostNames;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.HostNames;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.settings;
 
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

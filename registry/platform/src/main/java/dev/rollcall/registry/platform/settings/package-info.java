@@ -1,5 +1,5 @@
-/** What all parts of an agent share: status codes, the version, heap shares, and parsers of values. */
+/** The syntax of settings: booleans, durations, URLs and files that change. */
 @NullMarked
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.settings;
 
 import org.jspecify.annotations.NullMarked;

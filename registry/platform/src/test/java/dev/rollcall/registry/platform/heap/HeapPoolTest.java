@@ -1,9 +1,9 @@
-package dev.rollcall.common.heap;
+package dev.rollcall.registry.platform.heap;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.common.heap.HeapPool.Part;
+import dev.rollcall.registry.platform.heap.HeapPool.Part;
 import org.junit.jupiter.api.Test;
 
 /** The lasting shares of a member fit its heap. */

@@ -1,4 +1,4 @@
-package dev.rollcall.common.heap;
+package dev.rollcall.registry.platform.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.base;
+package dev.rollcall.registry.platform.settings;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

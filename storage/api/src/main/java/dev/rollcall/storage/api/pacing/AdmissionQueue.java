@@ -1,4 +1,4 @@
-package dev.rollcall.common.crowd;
+package dev.rollcall.storage.api.pacing;
 
 import java.util.ArrayList;
 import java.util.HashMap;

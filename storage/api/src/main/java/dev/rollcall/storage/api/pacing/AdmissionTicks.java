@@ -1,4 +1,4 @@
-package dev.rollcall.common.crowd;
+package dev.rollcall.storage.api.pacing;
 
 /**
  * Ticks an {@link AdmissionQueue} while agents are in it, and tells the leader when they wait: for a slot, or behind the calls that

@@ -1,4 +1,4 @@
-package dev.rollcall.common.crowd;
+package dev.rollcall.storage.api.pacing;
 
 /**
  * The number of agents of a cluster, with every time and limit that depends on it.

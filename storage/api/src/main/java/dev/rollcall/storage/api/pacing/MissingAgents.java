@@ -1,4 +1,4 @@
-package dev.rollcall.common.crowd;
+package dev.rollcall.storage.api.pacing;
 
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

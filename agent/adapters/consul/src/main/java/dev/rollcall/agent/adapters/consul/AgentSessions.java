@@ -1,18 +1,18 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.consul.RefusedOperation.Kind;
+import dev.rollcall.agent.adapters.consul.RefusedOperation.Kind;
 import dev.rollcall.agent.discovery.catalog.Catalog;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.mirror.LeaseKeeper;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.registry.core.store.mirror.LeaseKeeper;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.TableSubscription;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
@@ -300,7 +300,7 @@ public final class AgentSessions {
     /** A session and the subscriptions to the services that have its checks. */
     private final class Tracked {
         private final Session session;
-        private final List<Subscription> subscriptions = new ArrayList<>();
+        private final List<TableSubscription> subscriptions = new ArrayList<>();
         private @Nullable LeaseKeeper keeper;
         private int graceReviews;
         /** Null unless the session has checks of the node. */
@@ -477,7 +477,7 @@ public final class AgentSessions {
         /** Stops renewing and observing the session. */
         synchronized void close() {
             closed = true;
-            subscriptions.forEach(Subscription::close);
+            subscriptions.forEach(TableSubscription::close);
             subscriptions.clear();
             if (keeper != null) {
                 keeper.close();

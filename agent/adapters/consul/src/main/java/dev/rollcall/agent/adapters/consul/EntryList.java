@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangePages;
-import dev.rollcall.agent.client.TxnParts;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.RangePages;
+import dev.rollcall.agent.storeclient.TxnParts;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.agent.consul.RefusedOperation.Kind;
-import dev.rollcall.registry.port.CompareAndRetry;
+import dev.rollcall.agent.adapters.consul.RefusedOperation.Kind;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.registry.core.store.CompareAndRetry;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.TxnParts;
+import dev.rollcall.agent.storeclient.TxnParts;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.TxnRequest;

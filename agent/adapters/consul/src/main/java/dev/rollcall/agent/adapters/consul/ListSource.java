@@ -1,11 +1,11 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangePages;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.RangePages;
 import dev.rollcall.storage.api.KeyValue;
 import io.vertx.core.Future;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
-import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.registry.core.agents.NodeList;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.Future;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 /** An operation on keys or sessions is refused. The message is Consul's text where it has one. */
 public final class RefusedOperation extends RuntimeException {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;

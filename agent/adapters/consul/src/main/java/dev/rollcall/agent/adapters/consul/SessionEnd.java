@@ -1,8 +1,8 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.TxnParts;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.TxnParts;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.TxnRequest;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.base.Spelling;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.HashMap;

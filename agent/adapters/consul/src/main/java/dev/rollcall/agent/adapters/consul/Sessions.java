@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangePages;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.RangePages;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;

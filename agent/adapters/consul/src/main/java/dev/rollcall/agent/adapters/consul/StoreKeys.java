@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import com.google.protobuf.ByteString;
 

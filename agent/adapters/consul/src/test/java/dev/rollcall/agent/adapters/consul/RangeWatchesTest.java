@@ -1,16 +1,16 @@
-package dev.rollcall.agent.consul;
+package dev.rollcall.agent.adapters.consul;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.rpc.ApiFixture;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
+import dev.rollcall.agent.store.etcd.grpc.ApiFixture;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
 import io.vertx.core.Future;
 import java.util.function.Function;

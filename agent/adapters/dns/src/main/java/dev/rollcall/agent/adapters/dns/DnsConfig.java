@@ -1,6 +1,6 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.registry.dns.DnsBalance;
+import dev.rollcall.agent.adapters.dns.resolve.DnsBalance;
 import dev.rollcall.registry.model.HostPort;
 import java.util.List;
 

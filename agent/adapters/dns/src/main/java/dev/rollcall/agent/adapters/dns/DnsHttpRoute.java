@@ -1,13 +1,13 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
-import dev.rollcall.agent.api.http.Bodies;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.dns.DnsQuery;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Context;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Histogram;
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Histogram;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import java.util.Locale;

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.base.net.ListenerSet;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResolver;
+import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
 import dev.rollcall.agent.discovery.access.Gate;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.registry.dns.DnsCatalog;
-import dev.rollcall.registry.dns.DnsQuery;
-import dev.rollcall.registry.dns.DnsResolver;
-import dev.rollcall.registry.dns.DnsZone;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.ListenerSet;
+import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -109,7 +109,7 @@ public final class DnsServer {
      *
      * @return the resolver of all services
      */
-    public DnsResolver serve(Lookup lookup, DnsCatalog catalog, DnsAccess access) {
+    public DnsResolver serve(Lookup lookup, NameCatalog catalog, DnsAccess access) {
         DnsResolver resolver = new DnsResolver(zone, lookup, catalog, config.ttlSeconds());
         service.serve(resolver, lookup::directory, access);
         return resolver;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
+import dev.rollcall.agent.adapters.dns.resolve.DnsAnswer;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResolver;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResponse;
+import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.dns.DnsAnswer;
-import dev.rollcall.registry.dns.DnsQuery;
-import dev.rollcall.registry.dns.DnsResolver;
-import dev.rollcall.registry.dns.DnsResponse;
-import dev.rollcall.registry.dns.DnsZone;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;

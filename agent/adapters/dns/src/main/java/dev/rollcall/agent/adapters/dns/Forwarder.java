@@ -1,8 +1,8 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.registry.dns.DnsAnswer;
-import dev.rollcall.registry.dns.DnsQuery;
-import dev.rollcall.registry.dns.DnsResponse;
+import dev.rollcall.agent.adapters.dns.resolve.DnsAnswer;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResponse;
 import dev.rollcall.registry.model.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.adapters.dns.resolve.DnsAnswer;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResolver;
+import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.dns.DnsAnswer;
-import dev.rollcall.registry.dns.DnsResolver;
-import dev.rollcall.registry.dns.DnsZone;
-import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.core.table.Lookup;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;

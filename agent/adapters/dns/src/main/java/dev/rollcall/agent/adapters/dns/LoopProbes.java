@@ -1,7 +1,7 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.dns.ForwardedQuery.Route;
-import dev.rollcall.registry.dns.DnsQuery;
+import dev.rollcall.agent.adapters.dns.ForwardedQuery.Route;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.util.HashMap;

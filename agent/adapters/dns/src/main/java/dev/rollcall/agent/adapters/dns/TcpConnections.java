@@ -1,7 +1,7 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.channel.Channel;
 import java.util.LinkedHashSet;
 import java.util.Set;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
-import dev.rollcall.agent.dns.DnsService.ResponseHandler;
-import dev.rollcall.registry.dns.DnsQuery;
-import dev.rollcall.registry.dns.DnsResponse;
+import dev.rollcall.agent.adapters.dns.DnsService.ResponseHandler;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;

@@ -1,5 +1,5 @@
 /** DNS server over UDP, TCP and HTTP, and the forwarder for names of other zones. */
 @NullMarked
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.registry.dns.DnsBalance;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.agent.adapters.dns.resolve.DnsBalance;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.LoggedLines;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.registry.dns.DnsQuery;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.dns.resolve.DnsQuery;
+import dev.rollcall.agent.transport.http.LoggedLines;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -1,22 +1,22 @@
-package dev.rollcall.agent.dns;
+package dev.rollcall.agent.adapters.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.registry.dns.DnsBalance;
-import dev.rollcall.registry.dns.DnsCatalog;
-import dev.rollcall.registry.dns.DnsResolver;
-import dev.rollcall.registry.dns.DnsZone;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.agent.adapters.dns.resolve.DnsBalance;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResolver;
+import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
+import dev.rollcall.registry.core.table.EndpointListener;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.TableSubscription;
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.EndpointListener;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -111,7 +111,7 @@ class LateAnswerTest {
     }
 
     /** Each list is empty, and arrives when the test delivers it. */
-    private static final class LateLists implements Lookup, DnsCatalog {
+    private static final class LateLists implements Lookup, NameCatalog {
         private final BlockingQueue<Runnable> requested = new LinkedBlockingQueue<>();
 
         void deliver() {
@@ -127,7 +127,7 @@ class LateAnswerTest {
         }
 
         @Override
-        public Subscription subscribe(String service, EndpointListener listener) {
+        public TableSubscription subscribe(String service, EndpointListener listener) {
             return () -> {};
         }
 
@@ -137,7 +137,7 @@ class LateAnswerTest {
         }
 
         @Override
-        public Subscription observe(String service, EndpointListener listener) {
+        public TableSubscription observe(String service, EndpointListener listener) {
             return subscribe(service, listener);
         }
 

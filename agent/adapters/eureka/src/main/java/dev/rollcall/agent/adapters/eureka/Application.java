@@ -1,8 +1,8 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
-import dev.rollcall.registry.table.ServiceView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
 import java.util.EnumMap;
 import java.util.List;
@@ -10,17 +10,17 @@ import java.util.Map;
  * @param version changes with the content, because Python's client skips a delta whose version and hash it has seen last
  * @param hash the number of all instances by status. A client that counts otherwise after a delta reads all applications
  */
-record Listing(long version, String hash, List<Application> applications) {
+record ApplicationListing(long version, String hash, List<Application> applications) {
 
     /** Leaves out the applications without instances. */
-    static Listing of(long version, List<Application> applications) {
+    static ApplicationListing of(long version, List<Application> applications) {
         Map<EurekaStatus, Integer> counts = new EnumMap<>(EurekaStatus.class);
         applications.forEach(
                 application -> application.instances().forEach(one -> counts.merge(one.status(), 1, Integer::sum)));
         StringBuilder hash = new StringBuilder();
         counts.forEach(
                 (status, count) -> hash.append(status).append('_').append(count).append('_'));
-        return new Listing(
+        return new ApplicationListing(
                 version,
                 hash.toString(),
                 applications.stream().filter(one -> !one.instances().isEmpty()).toList());
@@ -31,7 +31,7 @@ record Listing(long version, String hash, List<Application> applications) {
      *
      * @param changes for the clients that ignore the hash, such as that of Node
      */
-    static Listing reread(long version, List<Application> changes) {
-        return new Listing(version, "UNKNOWN_0_", changes);
+    static ApplicationListing reread(long version, List<Application> changes) {
+        return new ApplicationListing(version, "UNKNOWN_0_", changes);
     }
 }

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -101,7 +101,7 @@ final class Applications {
         return next;
     }
 
-    private SharedListing share(Listing listing) {
+    private SharedListing share(ApplicationListing listing) {
         return new SharedListing(listing, catalog, maxBytes);
     }
 

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.eureka.Listed.Action;
-import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.agent.adapters.eureka.Listed.Action;
+import dev.rollcall.registry.core.table.ServiceView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -35,7 +35,7 @@ final class DeltaLog {
     private long completeFromMs;
 
     /** @param completeFromMs the delta has all additions and modifications that were noticed from this time on */
-    record State(Listing all, Listing delta, long completeFromMs) {}
+    record State(ApplicationListing all, ApplicationListing delta, long completeFromMs) {}
 
     private record Translated(ServiceView view, Application application) {}
 
@@ -85,12 +85,12 @@ final class DeltaLog {
         }
         long higher =
                 before == null ? version : Math.max(version, before.delta().version() + 1);
-        Listing all = changed || before == null
-                ? Listing.of(
+        ApplicationListing all = changed || before == null
+                ? ApplicationListing.of(
                         higher,
                         next.values().stream().map(Translated::application).toList())
                 : before.all();
-        state = new State(all, new Listing(higher, all.hash(), delta()), completeFromMs);
+        state = new State(all, new ApplicationListing(higher, all.hash(), delta()), completeFromMs);
         return state;
     }
 

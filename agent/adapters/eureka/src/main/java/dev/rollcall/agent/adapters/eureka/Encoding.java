@@ -1,6 +1,6 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.api.http.ListResponses;
+import dev.rollcall.agent.transport.http.ListResponses;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -18,7 +18,7 @@ record Encoding(boolean xml, boolean ownNamesOnly) {
         return xml ? "application/xml" : "application/json";
     }
 
-    Iterator<Buffer> of(Listing listing) {
+    Iterator<Buffer> of(ApplicationListing listing) {
         String version = Long.toString(listing.version());
         String begin = xml
                 ? "<applications>" + Xml.text("versions__delta", version) + Xml.text("apps__hashcode", listing.hash())

@@ -1,23 +1,23 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
-import dev.rollcall.agent.api.http.CrossOriginFilter;
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.api.http.RequestFailures;
-import dev.rollcall.agent.api.http.body.BodyMemory;
-import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.base.metrics.Metrics;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.CrossOriginFilter;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.RequestFailures;
+import dev.rollcall.agent.transport.http.body.BodyMemory;
+import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
@@ -55,7 +55,7 @@ public final class EurekaRoutes {
 
     private final Gate gate;
     private final Reads reads;
-    private final Writes writes;
+    private final EurekaWrites writes;
     private final BodyMemory memory = new BodyMemory(HeapShares.ofThisProcess().consulRequestBytes());
 
     /** In the order in which they are tried. */
@@ -94,7 +94,7 @@ public final class EurekaRoutes {
         Reads.Counts counts = new Reads.Counts(new LongAdder(), new LongAdder());
         this.gate = gate;
         this.reads = new Reads(vertx, table, catalog, gate, counts);
-        this.writes = new Writes(registrar, gate);
+        this.writes = new EurekaWrites(registrar, gate);
         metrics.counter("rollcall_eureka_full_reads_total", counts.full()::sum)
                 .help("Requests of Eureka's clients for all applications.");
         metrics.counter("rollcall_eureka_delta_reads_total", counts.deltas()::sum)
@@ -280,7 +280,7 @@ public final class EurekaRoutes {
         }
 
         void replicate() {
-            read(MAX_BATCH_BYTES, new Replication(writes, permit())::apply)
+            read(MAX_BATCH_BYTES, new PeerBatch(writes, permit())::apply)
                     .onComplete(
                             statuses -> context.response()
                                     .putHeader(HttpHeaders.CONTENT_TYPE, "application/json")

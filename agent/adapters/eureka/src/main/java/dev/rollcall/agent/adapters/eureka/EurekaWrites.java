@@ -1,14 +1,14 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.registration.HeartbeatRegistrar;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
@@ -25,15 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Translates the changes of Eureka's API for the {@link Registrar}. Clients and replicating servers share them. Thread-safe. */
-final class Writes {
+final class EurekaWrites {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Writes.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EurekaWrites.class);
 
     private final Registrar registrar;
     private final HeartbeatRegistrar instances;
     private final Gate gate;
 
-    Writes(Registrar registrar, Gate gate) {
+    EurekaWrites(Registrar registrar, Gate gate) {
         this.registrar = registrar;
         this.instances = registrar.heartbeats();
         this.gate = gate;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Instance;

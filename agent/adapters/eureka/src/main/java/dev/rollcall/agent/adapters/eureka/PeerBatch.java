@@ -1,8 +1,8 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
+import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Applies one batch of the changes that a Eureka server sends to its peers. Confined to the event loop of its request. */
-final class Replication {
+final class PeerBatch {
 
     /** Eureka sends up to 250. */
     private static final int MAX_ITEMS = 1_000;
@@ -22,10 +22,10 @@ final class Replication {
     /** The changes of one instance share a lane, which keeps their order. */
     private static final int LANES = 32;
 
-    private final Writes writes;
+    private final EurekaWrites writes;
     private final Permit permit;
 
-    Replication(Writes writes, Permit permit) {
+    PeerBatch(EurekaWrites writes, Permit permit) {
         this.writes = writes;
         this.permit = permit;
     }
@@ -45,7 +45,7 @@ final class Replication {
                     .compose(previous -> Future.succeededFuture()
                             .compose(start -> applyItem(item))
                             .map(200)
-                            .recover(Replication::statusOf));
+                            .recover(PeerBatch::statusOf));
             lanes.put(lane, status);
             statuses.add(status);
         }

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
 import java.util.LinkedHashMap;
 import java.util.Map;

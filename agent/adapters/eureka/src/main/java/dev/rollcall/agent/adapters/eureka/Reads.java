@@ -1,19 +1,19 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.agent.api.http.ListResponses;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.Selection;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -68,7 +68,7 @@ final class Reads {
      * @param current null if this agent does not hold all services
      * @param shared whether the request may read all of them
      */
-    private record Permitted(Listing listing, Applications.@Nullable Current current, boolean shared) {}
+    private record Permitted(ApplicationListing listing, Applications.@Nullable Current current, boolean shared) {}
 
     void all(RoutingContext context) {
         withAll(context, found -> {
@@ -84,22 +84,22 @@ final class Reads {
         withSelection(
                 context,
                 all -> all.paged()
-                        ? send(context, Listing.reread(System.currentTimeMillis(), List.of()))
+                        ? send(context, ApplicationListing.reread(System.currentTimeMillis(), List.of()))
                         : applications.of(all).compose(current -> delta(context, current)));
     }
 
     private Future<Void> delta(RoutingContext context, Applications.Current current) {
         boolean suffices = readers.takesDelta(addressOf(context), current.completeFromMs(), Applications.nowMs());
-        Listing delta = current.delta().listing;
+        ApplicationListing delta = current.delta().listing;
         return readable(context, current)
                 .compose(all -> suffices && all.shared()
                         ? send(context, current.delta())
                         : scopeOf(context)
                                 .filter(delta.applications(), Application::service)
                                 .map(some -> suffices
-                                        ? new Listing(
+                                        ? new ApplicationListing(
                                                 delta.version(), all.listing().hash(), some)
-                                        : Listing.reread(System.currentTimeMillis(), some))
+                                        : ApplicationListing.reread(System.currentTimeMillis(), some))
                                 .compose(own -> send(context, own)));
     }
 
@@ -155,10 +155,10 @@ final class Reads {
     }
 
     private void withMatches(
-            RoutingContext context, Predicate<Listed> wanted, Function<Listing, Future<Void>> respond) {
+            RoutingContext context, Predicate<Listed> wanted, Function<ApplicationListing, Future<Void>> respond) {
         withAll(
                 context,
-                all -> catalog.run(deadline -> Listing.of(
+                all -> catalog.run(deadline -> ApplicationListing.of(
                                 all.listing().version(),
                                 all.listing().applications().stream()
                                         .map(one -> one.only(wanted))
@@ -187,12 +187,12 @@ final class Reads {
 
     @SuppressWarnings("ReferenceEquality") // the filter returns the same list if it removes nothing
     private static Future<Permitted> readable(RoutingContext context, Applications.Current current) {
-        Listing all = current.all().listing;
+        ApplicationListing all = current.all().listing;
         return scopeOf(context)
                 .filter(all.applications(), Application::service)
                 .map(some -> some == all.applications()
                         ? new Permitted(all, current, true)
-                        : new Permitted(Listing.of(all.version(), some), current, false));
+                        : new Permitted(ApplicationListing.of(all.version(), some), current, false));
     }
 
     /** The hash precedes the list, and a service can continue on the next page, so the pages are collected. */
@@ -212,7 +212,7 @@ final class Reads {
         };
         return catalog.scans()
                 .forEach(ApiRequest.of(context), page -> page.forEach(add))
-                .map(read -> Listing.of(
+                .map(read -> ApplicationListing.of(
                         System.currentTimeMillis(),
                         services.values().stream().map(Application::of).toList()))
                 .map(listing -> new Permitted(listing, null, false));
@@ -233,7 +233,7 @@ final class Reads {
                 });
     }
 
-    private Future<Void> send(RoutingContext context, Listing listing) {
+    private Future<Void> send(RoutingContext context, ApplicationListing listing) {
         return send(context, encodingOf(context).of(listing));
     }
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import io.vertx.core.Future;
@@ -21,7 +21,7 @@ final class SharedListing {
 
     private static final int PART_BYTES = 64 << 10;
 
-    final Listing listing;
+    final ApplicationListing listing;
     private final Catalog catalog;
     private final long maxBytes;
     private final Map<Variant, SoftReference<Future<List<Buffer>>>> bodies = new HashMap<>();
@@ -29,7 +29,7 @@ final class SharedListing {
 
     private record Variant(Encoding encoding, boolean gzip) {}
 
-    SharedListing(Listing listing, Catalog catalog, long maxBytes) {
+    SharedListing(ApplicationListing listing, Catalog catalog, long maxBytes) {
         this.listing = listing;
         this.catalog = catalog;
         this.maxBytes = maxBytes;

@@ -1,5 +1,5 @@
 /** Eureka's API, so that its clients work without changes. */
 @NullMarked
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.eureka;
+package dev.rollcall.agent.adapters.eureka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,11 +54,11 @@ class DeltaLogTest {
 
         void poll(Agent agent) {
             DeltaLog.State state = agent.update();
-            Listing delta = agent.readers.takesDelta(address, state.completeFromMs(), nowMs)
+            ApplicationListing delta = agent.readers.takesDelta(address, state.completeFromMs(), nowMs)
                     ? state.delta()
-                    : Listing.reread(nowMs, state.delta().applications());
+                    : ApplicationListing.reread(nowMs, state.delta().applications());
             merge(delta);
-            if (!Listing.of(0, List.of(new Application("", "", List.copyOf(known.values()))))
+            if (!ApplicationListing.of(0, List.of(new Application("", "", List.copyOf(known.values()))))
                     .hash()
                     .equals(delta.hash())) {
                 fullReads++;
@@ -68,7 +68,7 @@ class DeltaLogTest {
             }
         }
 
-        private void merge(Listing listing) {
+        private void merge(ApplicationListing listing) {
             listing.applications()
                     .forEach(application -> application
                             .instances()

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.model.WarmUp;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Service;
 import java.time.Duration;

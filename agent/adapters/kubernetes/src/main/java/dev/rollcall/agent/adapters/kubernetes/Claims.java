@@ -1,4 +1,4 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.base.Values;
 import dev.rollcall.agent.cli.ExternalCommand;
 import dev.rollcall.agent.cli.RemoteCommand;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.Values;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

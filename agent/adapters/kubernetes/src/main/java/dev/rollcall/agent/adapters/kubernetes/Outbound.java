@@ -1,23 +1,23 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.base.net.ResolvedHosts;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.history.EarlierLosses;
-import dev.rollcall.registry.history.HistoryReader;
-import dev.rollcall.registry.imports.ReconcileQueue;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.net.ResolvedHosts;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.history.EarlierLosses;
+import dev.rollcall.registry.core.history.HistoryReader;
+import dev.rollcall.registry.core.imports.ReconcileQueue;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.table.Protection;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.StandaloneTable;
+import dev.rollcall.registry.core.table.TableSubscription;
+import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.Protection;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.StandaloneTable;
-import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.Targets;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.vertx.core.Future;
@@ -211,7 +211,7 @@ final class Outbound {
         List<Slice> slices = List.of();
 
         @Nullable
-        Subscription subscription;
+        TableSubscription subscription;
 
         /** Whether the table has looked for instances that were lost before the sync followed the target. */
         boolean restored;

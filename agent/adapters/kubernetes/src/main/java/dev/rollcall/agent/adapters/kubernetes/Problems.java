@@ -1,7 +1,7 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;

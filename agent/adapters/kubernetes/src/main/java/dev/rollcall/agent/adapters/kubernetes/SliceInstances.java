@@ -1,7 +1,7 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.imports.Importer;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;

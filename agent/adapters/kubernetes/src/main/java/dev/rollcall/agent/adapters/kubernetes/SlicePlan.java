@@ -1,10 +1,10 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.agent.base.net.ResolvedHosts;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.agent.transport.net.ResolvedHosts;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.registry.core.imports.Importer;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.vertx.core.Future;
 import java.util.ArrayList;

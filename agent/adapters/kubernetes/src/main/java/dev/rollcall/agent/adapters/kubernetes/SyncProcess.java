@@ -1,12 +1,12 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.net.Authority;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;

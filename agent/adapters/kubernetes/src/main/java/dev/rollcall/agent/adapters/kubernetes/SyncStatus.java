@@ -1,8 +1,8 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.imports.Importer;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.util.Set;

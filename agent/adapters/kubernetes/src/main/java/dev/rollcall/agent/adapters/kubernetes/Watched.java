@@ -1,4 +1,4 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,5 +1,5 @@
 /** {@code rollcall kubernetes sync}: registers the endpoints of Services, and fills Services with registered instances. */
 @NullMarked
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
 import org.jspecify.annotations.NullMarked;

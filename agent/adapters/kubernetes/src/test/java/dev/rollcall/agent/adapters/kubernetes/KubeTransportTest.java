@@ -1,9 +1,9 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
 import io.fabric8.kubernetes.client.http.HttpClient;
 import io.fabric8.kubernetes.client.http.WebSocket;

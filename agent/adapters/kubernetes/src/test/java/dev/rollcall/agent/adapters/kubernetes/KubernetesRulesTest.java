@@ -1,4 +1,4 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -9,7 +9,9 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** Checks the dependency rules of the sync. */
-@AnalyzeClasses(packages = "dev.rollcall.agent.kubernetes", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+        packages = "dev.rollcall.agent.adapters.kubernetes",
+        importOptions = ImportOption.DoNotIncludeTests.class)
 class KubernetesRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =

@@ -1,18 +1,18 @@
-package dev.rollcall.agent.kubernetes;
+package dev.rollcall.agent.adapters.kubernetes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.net.ResolvedHosts;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.agent.transport.net.ResolvedHosts;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.table.ServiceView;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;

@@ -1,18 +1,18 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.gateway.Resilience;
-import dev.rollcall.agent.base.net.ResolvedHosts;
-import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
-import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
-import dev.rollcall.agent.xds.XdsProto.Locality;
-import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
-import dev.rollcall.agent.xds.XdsProto.Weight;
+import dev.rollcall.agent.adapters.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.adapters.xds.XdsProto.LbEndpoint;
+import dev.rollcall.agent.adapters.xds.XdsProto.Locality;
+import dev.rollcall.agent.adapters.xds.XdsProto.LocalityEndpoints;
+import dev.rollcall.agent.adapters.xds.XdsProto.Weight;
+import dev.rollcall.agent.transport.net.ResolvedHosts;
 import dev.rollcall.client.balance.TrafficShares;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Resilience;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.table.ServiceView;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
+import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.Targets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +11,7 @@ final class Feeds {
     /** Memory of a feed without its endpoints, which are a fraction of their instances in the table. */
     private static final int FEED_BYTES = 1_000;
 
-    private final Map<List<Target>, ServiceFeed> feeds = new HashMap<>();
+    private final Map<List<Target>, TargetResources> feeds = new HashMap<>();
     private final XdsService xds;
     final ServiceDirectory directory;
 
@@ -21,11 +21,11 @@ final class Feeds {
     }
 
     /**
-     * @throws Requests.RefusedException if there is no memory for another feed
+     * @throws XdsRequests.RefusedException if there is no memory for another feed
      * @throws Targets.LimitException if there is none for another subset
      */
-    ServiceFeed follow(List<Target> candidates, Runnable listener) {
-        ServiceFeed feed = feeds.get(candidates);
+    TargetResources follow(List<Target> candidates, Runnable listener) {
+        TargetResources feed = feeds.get(candidates);
         if (feed == null) {
             xds.reserve(FEED_BYTES);
             try {
@@ -41,7 +41,7 @@ final class Feeds {
     }
 
     void leave(List<Target> candidates, Runnable listener) {
-        ServiceFeed feed = feeds.get(candidates);
+        TargetResources feed = feeds.get(candidates);
         if (feed != null && feed.remove(listener)) {
             feeds.remove(candidates);
             xds.reserve(-FEED_BYTES);

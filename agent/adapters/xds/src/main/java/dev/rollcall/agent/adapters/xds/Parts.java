@@ -1,6 +1,6 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.Split;
 import java.util.List;
 import java.util.Map;

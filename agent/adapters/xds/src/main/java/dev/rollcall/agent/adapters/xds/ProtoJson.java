@@ -1,4 +1,4 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;

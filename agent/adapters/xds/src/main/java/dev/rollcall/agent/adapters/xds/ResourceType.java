@@ -1,7 +1,7 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.xds.XdsProto.Any;
+import dev.rollcall.agent.adapters.xds.XdsProto.Any;
 import org.jspecify.annotations.Nullable;
 
 /** The kinds of resource that an agent serves. */

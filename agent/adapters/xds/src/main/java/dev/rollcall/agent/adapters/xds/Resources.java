@@ -1,14 +1,14 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.gateway.Resilience;
-import dev.rollcall.agent.xds.XdsProto.Any;
-import dev.rollcall.agent.xds.XdsProto.Cluster;
-import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
-import dev.rollcall.agent.xds.XdsProto.Empty;
-import dev.rollcall.agent.xds.XdsProto.HttpConnectionManager;
-import dev.rollcall.agent.xds.XdsProto.HttpProtocolOptions;
-import dev.rollcall.agent.xds.XdsProto.Listener;
+import dev.rollcall.agent.adapters.xds.XdsProto.Any;
+import dev.rollcall.agent.adapters.xds.XdsProto.Cluster;
+import dev.rollcall.agent.adapters.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.adapters.xds.XdsProto.Empty;
+import dev.rollcall.agent.adapters.xds.XdsProto.HttpConnectionManager;
+import dev.rollcall.agent.adapters.xds.XdsProto.HttpProtocolOptions;
+import dev.rollcall.agent.adapters.xds.XdsProto.Listener;
+import dev.rollcall.registry.model.Resilience;
 import io.vertx.core.json.JsonObject;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,7 +53,7 @@ final class Resources {
         route.getMatchBuilder().setPrefix("");
         if (parts.isEmpty()
                 || parts.keySet().stream()
-                        .anyMatch(part -> Parts.cluster(name, part).length() > Requests.MAX_NAME_LENGTH)) {
+                        .anyMatch(part -> Parts.cluster(name, part).length() > XdsRequests.MAX_NAME_LENGTH)) {
             route.getRouteBuilder().setCluster(name);
         } else {
             var clusters = route.getRouteBuilder().getWeightedClustersBuilder();

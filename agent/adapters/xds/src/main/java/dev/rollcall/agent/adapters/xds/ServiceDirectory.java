@@ -1,10 +1,10 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import dev.rollcall.agent.discovery.catalog.Catalog;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Subscription;
 import io.vertx.core.Vertx;
 import java.util.Collections;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ final class ServiceDirectory {
     private final long lingerMs;
     private final Set<Runnable> listeners = new LinkedHashSet<>();
     private final Map<String, Long> emptySinceMs = new HashMap<>();
-    private @Nullable Subscription subscription;
+    private @Nullable TableSubscription subscription;
     private @Nullable Map<String, Listed> services;
     private long lingerTimer = -1;
     private boolean busy;
@@ -65,7 +65,7 @@ final class ServiceDirectory {
         this.hasUsers = hasUsers;
         this.vertx = vertx;
         this.catalog = catalog;
-        this.maxServices = Math.min(Requests.MAX_NAMES, limits.maxBytes() / XdsStream.CLUSTER_BYTES);
+        this.maxServices = Math.min(XdsRequests.MAX_NAMES, limits.maxBytes() / XdsStream.CLUSTER_BYTES);
         this.subsetBytes = limits.maxBytes() / SUBSET_FRACTION;
         this.lingerMs = limits.lingerMs();
     }

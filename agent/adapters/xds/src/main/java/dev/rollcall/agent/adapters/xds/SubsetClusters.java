@@ -1,6 +1,6 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
-import dev.rollcall.agent.xds.ServiceDirectory.Listed;
+import dev.rollcall.agent.adapters.xds.ServiceDirectory.Listed;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import java.util.HashMap;

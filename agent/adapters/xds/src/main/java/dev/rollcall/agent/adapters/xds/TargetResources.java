@@ -1,19 +1,19 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.gateway.Resilience;
-import dev.rollcall.agent.base.net.ResolvedHosts;
-import dev.rollcall.agent.xds.Assignments.Audience;
-import dev.rollcall.agent.xds.Assignments.Endpoint;
-import dev.rollcall.agent.xds.Resources.Traits;
-import dev.rollcall.common.heap.ShrinkingSet;
+import dev.rollcall.agent.adapters.xds.Assignments.Audience;
+import dev.rollcall.agent.adapters.xds.Assignments.Endpoint;
+import dev.rollcall.agent.adapters.xds.Resources.Traits;
+import dev.rollcall.agent.transport.net.ResolvedHosts;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.TableSubscription;
+import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.Resilience;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.Targets;
+import dev.rollcall.registry.platform.heap.ShrinkingSet;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The endpoints, the standby and the protocol of one target, for all streams of an event loop. Confined to that loop. */
-final class ServiceFeed {
-    private static final Logger LOG = LoggerFactory.getLogger(ServiceFeed.class);
+final class TargetResources {
+    private static final Logger LOG = LoggerFactory.getLogger(TargetResources.class);
 
     /** How long the first list waits for host names. */
     private static final long FIRST_LOOKUP_MS = 2_000;
@@ -46,7 +46,7 @@ final class ServiceFeed {
     private final Vertx vertx;
     private final Lookup lookup;
     private final ResolvedHosts hosts;
-    private final Subscription subscription;
+    private final TableSubscription subscription;
     private final Set<Runnable> listeners = new ShrinkingSet<>();
     private final Map<Audience, ByteString> encoded = new HashMap<>();
 
@@ -61,7 +61,7 @@ final class ServiceFeed {
     private boolean waitedForHosts;
     private boolean hostsChanged;
 
-    ServiceFeed(
+    TargetResources(
             List<Target> candidates, Vertx vertx, Lookup lookup, Function<String, Future<List<InetAddress>>> resolver) {
         this.candidates = candidates;
         this.vertx = vertx;

@@ -1,23 +1,23 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
-import dev.rollcall.agent.base.gateway.Resilience;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.agent.xds.XdsProto.MetadataEntry;
-import dev.rollcall.agent.xds.XdsProto.Node;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.adapters.xds.XdsProto.MetadataEntry;
+import dev.rollcall.agent.adapters.xds.XdsProto.Node;
+import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Resilience;
 import dev.rollcall.registry.model.Target;
+import dev.rollcall.storage.api.GrpcStatus;
 import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
 /** Reads the requests of xDS clients. */
-final class Requests {
+final class XdsRequests {
     /** Maximum number of names of a stream. */
     static final int MAX_NAMES = 20_000;
 
@@ -29,7 +29,7 @@ final class Requests {
 
     private static final Parser<MetadataEntry> ENTRY_PARSER = DiscardUnknownFieldsParser.wrap(MetadataEntry.parser());
 
-    private Requests() {}
+    private XdsRequests() {}
 
     /** Ends a stream. */
     static final class RefusedException extends RuntimeException {

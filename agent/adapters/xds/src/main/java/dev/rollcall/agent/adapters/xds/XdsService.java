@@ -1,18 +1,18 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
-import dev.rollcall.agent.base.net.HostResolver;
+import dev.rollcall.agent.adapters.xds.XdsRequests.RefusedException;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
-import dev.rollcall.agent.grpc.CallHandler;
-import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.agent.xds.Requests.RefusedException;
-import dev.rollcall.common.heap.HeapPool;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.server.CallHandler;
+import dev.rollcall.agent.transport.server.CallListener;
+import dev.rollcall.agent.transport.server.ServerCall;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.Targets;
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.Targets;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.platform.heap.HeapPool;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -83,10 +83,10 @@ public final class XdsService implements CallHandler {
         return feeds;
     }
 
-    ServiceFeed newFeed(List<Target> candidates) {
+    TargetResources newFeed(List<Target> candidates) {
         List<Target> ordered =
                 gate.isAuthenticationEnabled() ? Targets.ownersFirst(candidates, lookup.directory()) : candidates;
-        return new ServiceFeed(ordered, vertx, lookup, hosts::resolveName);
+        return new TargetResources(ordered, vertx, lookup, hosts::resolveName);
     }
 
     public int streams() {

@@ -1,22 +1,22 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.base.gateway.Resilience;
+import dev.rollcall.agent.adapters.xds.ServiceDirectory.Listed;
+import dev.rollcall.agent.adapters.xds.XdsProto.Any;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryResponse;
+import dev.rollcall.agent.adapters.xds.XdsProto.Node;
+import dev.rollcall.agent.adapters.xds.XdsRequests.RefusedException;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.agent.xds.Requests.RefusedException;
-import dev.rollcall.agent.xds.ServiceDirectory.Listed;
-import dev.rollcall.agent.xds.XdsProto.Any;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
-import dev.rollcall.agent.xds.XdsProto.Node;
-import dev.rollcall.common.heap.ShrinkingSet;
-import dev.rollcall.common.text.PlainText;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.server.CallListener;
+import dev.rollcall.agent.transport.server.ServerCall;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.table.Targets;
+import dev.rollcall.registry.model.Resilience;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.Targets;
+import dev.rollcall.registry.platform.heap.ShrinkingSet;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import java.util.ArrayList;
@@ -87,13 +87,13 @@ final class XdsStream implements CallListener {
     private final Feeds feeds;
     private final Runnable directoryListener = this::directoryChanged;
 
-    private final Map<String, Watch> watches = new TreeMap<>();
+    private final Map<String, XdsSubscription> watches = new TreeMap<>();
     /** Types for which the client has named a resource. For the others, no name means all. */
     private final Set<ResourceType> named = EnumSet.noneOf(ResourceType.class);
 
     private final Set<ResourceType> wildcards = EnumSet.noneOf(ResourceType.class);
     private final Set<ResourceType> unsentLists = EnumSet.noneOf(ResourceType.class);
-    private final Set<Watch> unsentAssignments = new ShrinkingSet<>();
+    private final Set<XdsSubscription> unsentAssignments = new ShrinkingSet<>();
 
     /** The services of the wildcard that the client may read; null while they are unknown. */
     private @Nullable Map<String, Listed> readable;
@@ -129,7 +129,7 @@ final class XdsStream implements CallListener {
 
     @Override
     public void message(byte[] message) {
-        orRefuse(() -> handle(Requests.parse(message)));
+        orRefuse(() -> handle(XdsRequests.parse(message)));
     }
 
     private void handle(DiscoveryRequest request) {
@@ -139,7 +139,7 @@ final class XdsStream implements CallListener {
             client = text(node.getId() + program).strip() + " at " + call.remoteAddress();
             String given = node.getLocality().getZone();
             zone = given.length() > MAX_TEXT ? "" : given;
-            resilience = Requests.resilience(node);
+            resilience = XdsRequests.resilience(node);
             userAgent = node.getUserAgentName();
         }
         // Only the aggregated service needs the type.
@@ -190,26 +190,27 @@ final class XdsStream implements CallListener {
         }
         boolean added =
                 type != ResourceType.ASSIGNMENT && setWildcard(type, names.remove(WILDCARD) || !named.contains(type));
-        for (Iterator<Watch> all = watches.values().iterator(); all.hasNext(); ) {
-            Watch watch = all.next();
+        for (Iterator<XdsSubscription> all = watches.values().iterator(); all.hasNext(); ) {
+            XdsSubscription watch = all.next();
             if (!names.contains(watch.name) && watch.types.remove(type) && watch.types.isEmpty()) {
                 watch.close();
                 all.remove();
                 unsentAssignments.remove(watch);
-                watchBytes -= Watch.bytes(watch.name);
+                watchBytes -= XdsSubscription.bytes(watch.name);
             }
         }
         int count = watches.size();
         for (String name : names) {
             if (!watches.containsKey(name)) {
-                watchBytes += Watch.bytes(name);
+                watchBytes += XdsSubscription.bytes(name);
                 count++;
             }
         }
-        Requests.requireFewNames(count);
+        XdsRequests.requireFewNames(count);
         reserve();
         for (String name : names) {
-            Watch watch = watches.computeIfAbsent(name, key -> new Watch(name, feeds, this::changed));
+            XdsSubscription watch =
+                    watches.computeIfAbsent(name, key -> new XdsSubscription(name, feeds, this::changed));
             if (watch.types.add(type)) {
                 added = true;
                 if (type == ResourceType.ASSIGNMENT) {
@@ -246,7 +247,7 @@ final class XdsStream implements CallListener {
     private void reserve() {
         Map<String, Listed> listed = listed();
         int clusters = listed == null ? 0 : listed.size();
-        Requests.requireFewNames(clusters);
+        XdsRequests.requireFewNames(clusters);
         long bytes = watchBytes + (long) clusters * CLUSTER_BYTES;
         xds.reserve(bytes - reservedBytes);
         reservedBytes = bytes;
@@ -279,7 +280,7 @@ final class XdsStream implements CallListener {
         }
         check = Check.RUNNING;
         context.owner().cancelTimer(recheckTimer);
-        List<Watch> asked = List.copyOf(watches.values());
+        List<XdsSubscription> asked = List.copyOf(watches.values());
         Map<String, Listed> listed = listed();
         Collection<Listed> clusters = listed == null ? List.of() : listed.values();
         Supplier<Collection<String>> services = () -> {
@@ -291,7 +292,7 @@ final class XdsStream implements CallListener {
     }
 
     private void endCheck(
-            List<Watch> asked, @Nullable Map<String, Listed> listed, AsyncResult<Predicate<String>> result) {
+            List<XdsSubscription> asked, @Nullable Map<String, Listed> listed, AsyncResult<Predicate<String>> result) {
         Check ended = check;
         check = Check.NONE;
         if (state == State.CLOSED) {
@@ -330,9 +331,9 @@ final class XdsStream implements CallListener {
         state = state == expected ? State.IDLE : state;
     }
 
-    private void permit(List<Watch> asked, @Nullable Map<String, Listed> listed, Predicate<String> allowed) {
+    private void permit(List<XdsSubscription> asked, @Nullable Map<String, Listed> listed, Predicate<String> allowed) {
         lacksSubsets = false;
-        for (Watch watch : asked) {
+        for (XdsSubscription watch : asked) {
             // The list has decided what its names mean. Each other candidate would cost a sidecar a request to the
             // store.
             Listed cluster = listed == null ? null : listed.get(watch.name);
@@ -354,7 +355,7 @@ final class XdsStream implements CallListener {
         sendLater();
     }
 
-    private void permit(Watch watch, Predicate<Target> allowed) {
+    private void permit(XdsSubscription watch, Predicate<Target> allowed) {
         try {
             if (watch.setPermitted(allowed) && watch.isDenied()) {
                 scope.noteDenial(
@@ -390,7 +391,7 @@ final class XdsStream implements CallListener {
         sendLater();
     }
 
-    private void changed(Watch watch) {
+    private void changed(XdsSubscription watch) {
         if (watch.types.contains(ResourceType.LISTENER) && !watch.parts(zone).equals(watch.sentParts)) {
             unsentLists.add(ResourceType.LISTENER);
         }
@@ -407,7 +408,7 @@ final class XdsStream implements CallListener {
     }
 
     /** Envoy asks for the endpoints of a cluster only after it has the cluster, so one with a standby is sent twice. */
-    private int ejectionPercent(@Nullable Watch watch) {
+    private int ejectionPercent(@Nullable XdsSubscription watch) {
         return watch == null || resilience == Resilience.OFF
                 ? Resilience.MAX_EJECTION_PERCENT
                 : watch.ejectionPercent();
@@ -436,11 +437,11 @@ final class XdsStream implements CallListener {
         if (!unsentLists.contains(type)) {
             return false;
         }
-        List<Watch> byName = watches.values().stream()
+        List<XdsSubscription> byName = watches.values().stream()
                 .filter(watch -> watch.types.contains(type))
                 .toList();
         boolean known = !wildcards.contains(type)
-                ? byName.stream().anyMatch(Watch::isKnown)
+                ? byName.stream().anyMatch(XdsSubscription::isKnown)
                 : type == ResourceType.LISTENER || (readable != null && resumption != Resumption.LASTING);
         if (known) {
             unsentLists.remove(type);
@@ -450,16 +451,16 @@ final class XdsStream implements CallListener {
         return known;
     }
 
-    private Any listener(Watch watch) {
+    private Any listener(XdsSubscription watch) {
         watch.sentParts = watch.parts(zone);
         return Resources.listener(watch.name, watch.sentParts);
     }
 
-    private List<Any> clusters(List<Watch> byName) {
+    private List<Any> clusters(List<XdsSubscription> byName) {
         Map<String, Listed> all = Objects.requireNonNullElse(readable, Map.of());
         List<Any> clusters = new ArrayList<>();
         all.forEach((name, listed) -> {
-            Watch watch = watches.get(name);
+            XdsSubscription watch = watches.get(name);
             int percent = ejectionPercent(watch);
             clusters.add(Resources.listedCluster(name, listed.protocol(), resilience, percent));
             if (watch != null && (!listed.equals(sentClusters.get(name)) || percent != watch.sentEjectionPercent)) {
@@ -471,7 +472,7 @@ final class XdsStream implements CallListener {
         // The outlier detection of gRPC-Java 1.82 can throw a NullPointerException for a call while its endpoint
         // leaves the list. That call never ends, not even at its deadline.
         boolean canEject = !userAgent.equals("gRPC Java");
-        for (Watch watch : byName) {
+        for (XdsSubscription watch : byName) {
             watch.sentTraits = watch.traits();
             if (!all.containsKey(watch.name)) {
                 clusters.add(
@@ -494,8 +495,9 @@ final class XdsStream implements CallListener {
     private boolean sendAssignments() {
         List<Any> batch = new ArrayList<>();
         int bytes = 0;
-        for (Iterator<Watch> unsent = unsentAssignments.iterator(); unsent.hasNext() && bytes < MAX_BATCH_BYTES; ) {
-            Watch watch = unsent.next();
+        for (Iterator<XdsSubscription> unsent = unsentAssignments.iterator();
+                unsent.hasNext() && bytes < MAX_BATCH_BYTES; ) {
+            XdsSubscription watch = unsent.next();
             unsent.remove();
             if (watch.types.contains(ResourceType.ASSIGNMENT) && watch.isKnown()) {
                 ByteString localities =
@@ -537,7 +539,7 @@ final class XdsStream implements CallListener {
         state = State.CLOSED;
         context.owner().cancelTimer(recheckTimer);
         context.owner().cancelTimer(resumeTimer);
-        watches.values().forEach(Watch::close);
+        watches.values().forEach(XdsSubscription::close);
         feeds.directory.remove(directoryListener);
         xds.ended(reservedBytes);
     }

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.gateway.Resilience;
-import dev.rollcall.agent.xds.Resources.Traits;
+import dev.rollcall.agent.adapters.xds.Resources.Traits;
+import dev.rollcall.registry.model.Resilience;
 import dev.rollcall.registry.model.Target;
 import java.util.EnumSet;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One name that a stream has subscribed to, for one or more types. Confined to the event loop of the stream. */
-final class Watch {
+final class XdsSubscription {
     /** Memory of a watch with its entries in the stream and the feed, without the text of its name. */
     private static final int BYTES = 300;
 
@@ -34,19 +34,19 @@ final class Watch {
 
     private final Feeds feeds;
     private final Runnable listener;
-    private @Nullable ServiceFeed feed;
+    private @Nullable TargetResources feed;
     /** The candidates that the client may read; null before the first check. */
     private @Nullable List<Target> permitted;
 
-    Watch(String name, Feeds feeds, Consumer<Watch> onChange) {
+    XdsSubscription(String name, Feeds feeds, Consumer<XdsSubscription> onChange) {
         this.name = name;
-        this.candidates = Requests.candidates(name);
+        this.candidates = XdsRequests.candidates(name);
         this.feeds = feeds;
         this.listener = () -> onChange.accept(this);
     }
 
     static long bytes(String name) {
-        return (BYTES + 2L * name.length()) * Requests.candidates(name).size();
+        return (BYTES + 2L * name.length()) * XdsRequests.candidates(name).size();
     }
 
     /** Follows the candidates that the client may read. Without any, it has no endpoints. Returns whether that is news. */
@@ -55,7 +55,7 @@ final class Watch {
         if (types.isEmpty() || next.equals(permitted)) {
             return false;
         }
-        ServiceFeed followed = next.isEmpty() ? null : feeds.follow(next, listener);
+        TargetResources followed = next.isEmpty() ? null : feeds.follow(next, listener);
         close();
         permitted = next;
         feed = followed;
@@ -81,7 +81,7 @@ final class Watch {
         return feed == null ? Resilience.MAX_EJECTION_PERCENT : feed.ejectionPercent();
     }
 
-    /** See {@link ServiceFeed#localities}. */
+    /** See {@link TargetResources#localities}. */
     ByteString localities(Assignments.Audience audience) {
         return feed == null ? ByteString.EMPTY : feed.localities(audience);
     }

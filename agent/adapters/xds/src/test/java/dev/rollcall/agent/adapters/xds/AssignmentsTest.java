@@ -1,20 +1,20 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.xds.Assignments.Audience;
-import dev.rollcall.agent.xds.Assignments.Standby;
-import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
-import dev.rollcall.agent.xds.XdsProto.LbEndpoint;
-import dev.rollcall.agent.xds.XdsProto.LocalityEndpoints;
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.agent.adapters.xds.Assignments.Audience;
+import dev.rollcall.agent.adapters.xds.Assignments.Standby;
+import dev.rollcall.agent.adapters.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.adapters.xds.XdsProto.LbEndpoint;
+import dev.rollcall.agent.adapters.xds.XdsProto.LocalityEndpoints;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
-import dev.rollcall.registry.table.ServiceView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.xds;
+package dev.rollcall.agent.adapters.xds;
 
-import static dev.rollcall.agent.xds.ResourceType.ASSIGNMENT;
-import static dev.rollcall.agent.xds.ResourceType.CLUSTER;
-import static dev.rollcall.agent.xds.ResourceType.LISTENER;
+import static dev.rollcall.agent.adapters.xds.ResourceType.ASSIGNMENT;
+import static dev.rollcall.agent.adapters.xds.ResourceType.CLUSTER;
+import static dev.rollcall.agent.adapters.xds.ResourceType.LISTENER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,40 +11,44 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
-import dev.rollcall.agent.api.http.request.VoterClient;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.adapters.xds.XdsProto.Any;
+import dev.rollcall.agent.adapters.xds.XdsProto.Cluster;
+import dev.rollcall.agent.adapters.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryResponse;
+import dev.rollcall.agent.adapters.xds.XdsProto.ErrorDetail;
+import dev.rollcall.agent.adapters.xds.XdsProto.Listener;
+import dev.rollcall.agent.adapters.xds.XdsProto.Node;
 import dev.rollcall.agent.discovery.access.AccessPolicy;
 import dev.rollcall.agent.discovery.access.AuthenticationState;
 import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
-import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.grpc.ClientMemoryLimiter;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.agent.grpc.GrpcService;
-import dev.rollcall.agent.grpc.ReadinessGate;
-import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.agent.grpc.ServerTransport;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.agent.xds.XdsProto.Any;
-import dev.rollcall.agent.xds.XdsProto.Cluster;
-import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
-import dev.rollcall.agent.xds.XdsProto.ErrorDetail;
-import dev.rollcall.agent.xds.XdsProto.Listener;
-import dev.rollcall.agent.xds.XdsProto.Node;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.RetainedHeap;
-import dev.rollcall.registry.fixture.Tables;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ClientConnections;
+import dev.rollcall.agent.transport.server.ClientMemoryLimiter;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.agent.transport.server.GrpcService;
+import dev.rollcall.agent.transport.server.ReadinessGate;
+import dev.rollcall.agent.transport.server.ServerCall;
+import dev.rollcall.agent.transport.server.ServerTransport;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.OnDemand;
+import dev.rollcall.registry.core.table.TableSubscription;
+import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -52,12 +56,8 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.EndpointTable;
-import dev.rollcall.registry.table.OnDemand;
-import dev.rollcall.registry.table.Subscription;
-import dev.rollcall.registry.table.Targets;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.vertx.core.Context;
@@ -94,7 +94,7 @@ class XdsStreamTest {
     private final ClientMemoryLimiter memory = new ClientMemoryLimiter(vertx, ClientMemoryLimiter.Limits.DEFAULT, 1);
     private final AuthenticationState authentication = new AuthenticationState(false);
     private AccessPolicy policy = AccessPolicy.DEFAULT;
-    private Endpoint endpoint = new Endpoint("127.0.0.1", 1);
+    private StoreEndpoint endpoint = new StoreEndpoint("127.0.0.1", 1);
 
     @AfterEach
     void close() {
@@ -123,7 +123,7 @@ class XdsStreamTest {
                 new ClientConnections(100, memory),
                 gate,
                 request -> request.response().end()));
-        endpoint = new Endpoint("127.0.0.1", server.addresses().get(0).port());
+        endpoint = new StoreEndpoint("127.0.0.1", server.addresses().get(0).port());
         return xds;
     }
 
@@ -469,7 +469,7 @@ class XdsStreamTest {
     @Test
     void refusesWhatIsBeyondItsLimits() throws Exception {
         XdsService xds = start(new XdsService.Limits(100_000, HOUR_MS, HOUR_MS));
-        String[] tooMany = Collections.nCopies(Requests.MAX_NAMES + 1, "a").toArray(String[]::new);
+        String[] tooMany = Collections.nCopies(XdsRequests.MAX_NAMES + 1, "a").toArray(String[]::new);
         assertTrue(new Client().ask(ASSIGNMENT, tooMany).next().contains("at most 20000 services"));
         for (int count : new int[] {200, 1_000}) {
             String[] names = IntStream.range(0, count).mapToObj(i -> "s" + i).toArray(String[]::new);
@@ -583,7 +583,7 @@ class XdsStreamTest {
     void limitOfTargetsSparesTheServicesOfTheWildcard() throws Exception {
         put(tagged("shop", 1, "canary"));
         XdsService xds = start(PATIENT);
-        List<Subscription> others = new ArrayList<>();
+        List<TableSubscription> others = new ArrayList<>();
         List<String> large = Collections.nCopies(8, "x".repeat(100_000));
         try {
             assertThrows(Targets.LimitException.class, () -> {
@@ -600,10 +600,10 @@ class XdsStreamTest {
             assertEquals(
                     "ASSIGNMENT canary.shop[]",
                     envoy.ask(ASSIGNMENT, "canary.shop").next());
-            others.forEach(Subscription::close);
+            others.forEach(TableSubscription::close);
             assertEquals("ASSIGNMENT canary.shop[1]", envoy.next());
         } finally {
-            others.forEach(Subscription::close);
+            others.forEach(TableSubscription::close);
         }
     }
 

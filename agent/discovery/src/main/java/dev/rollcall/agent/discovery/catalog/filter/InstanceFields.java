@@ -1,7 +1,7 @@
 package dev.rollcall.agent.discovery.catalog.filter;
 
 import com.google.re2j.Pattern;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.Instance;
 import java.util.Arrays;
 import java.util.List;

@@ -1,12 +1,12 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.discovery.catalog.names;
 
+import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.AllServices;
 import io.vertx.core.Future;
 import java.util.List;
 
 /** The questions of DNS that concern all services, or nodes. Thread-safe. */
-public interface DnsCatalog {
+public interface NameCatalog {
     /** Returns the instances at an IP address in its canonical form. */
     Future<List<Instance>> at(String address);
 
@@ -24,7 +24,7 @@ public interface DnsCatalog {
     }
 
     /** Answers from a table that holds all services. */
-    static DnsCatalog of(AllServices table) {
+    static NameCatalog of(AllServices table) {
         return new TableNames(table::snapshot);
     }
 }

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.discovery.catalog.names;
 
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.SnapshotIndex;
+import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.SnapshotIndex;
-import dev.rollcall.registry.table.TableSnapshot;
 import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Indexes the addresses and the tags of a snapshot, each on the first query that needs it. */
-public record TableNames(Supplier<TableSnapshot> table) implements DnsCatalog {
+public record TableNames(Supplier<TableSnapshot> table) implements NameCatalog {
     private static final SnapshotIndex<Map<String, List<Instance>>> BY_ADDRESS = new SnapshotIndex<>(TableNames::index);
     private static final SnapshotIndex<Set<String>> TAGS = new SnapshotIndex<>(TableNames::tags);
 

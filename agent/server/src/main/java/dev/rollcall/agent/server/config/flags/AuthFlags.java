@@ -1,13 +1,13 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.config.AgentConfig;
 import dev.rollcall.agent.discovery.access.AccessPolicy;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
+import dev.rollcall.registry.platform.settings.WatchedFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

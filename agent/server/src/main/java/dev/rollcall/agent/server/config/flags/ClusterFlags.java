@@ -1,11 +1,11 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.ConfiguredRole;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.registry.platform.settings.Values;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

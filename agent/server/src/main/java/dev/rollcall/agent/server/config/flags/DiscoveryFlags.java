@@ -1,12 +1,12 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.Booleans;
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
-import dev.rollcall.registry.table.Protection;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.registry.core.table.Protection;
+import dev.rollcall.registry.platform.settings.Booleans;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.dns.DnsConfig;
-import dev.rollcall.registry.dns.DnsBalance;
-import dev.rollcall.registry.dns.DnsZone;
+import dev.rollcall.agent.adapters.dns.DnsConfig;
+import dev.rollcall.agent.adapters.dns.resolve.DnsBalance;
+import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
+import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.Inet6Address;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 import java.util.Arrays;
 import java.util.List;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.CommandHelp;
+import dev.rollcall.registry.platform.process.CommandHelp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

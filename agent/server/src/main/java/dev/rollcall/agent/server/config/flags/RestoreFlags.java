@@ -1,7 +1,7 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.member.api.MemberConfig;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

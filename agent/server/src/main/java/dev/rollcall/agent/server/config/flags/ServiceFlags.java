@@ -1,10 +1,8 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.consul.config.ConfigDirs;
+import dev.rollcall.agent.adapters.consul.config.ConfigDirs;
 import dev.rollcall.agent.discovery.definition.CheckConfig;
-import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTags;
@@ -13,6 +11,8 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.StatusCodes;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Values;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

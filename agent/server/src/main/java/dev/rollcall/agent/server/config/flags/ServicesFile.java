@@ -1,7 +1,6 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.consul.config.ConfigDirs;
+import dev.rollcall.agent.adapters.consul.config.ConfigDirs;
 import dev.rollcall.agent.discovery.definition.ServiceConfig;
 import dev.rollcall.agent.discovery.definition.ServiceFiles;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
@@ -9,9 +8,10 @@ import dev.rollcall.agent.discovery.definition.ServiceSource.Configured;
 import dev.rollcall.agent.discovery.definition.YamlNode;
 import dev.rollcall.agent.discovery.registration.DefaultIds;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.heap.HeapShares;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

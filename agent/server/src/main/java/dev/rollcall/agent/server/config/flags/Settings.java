@@ -1,11 +1,11 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.agent.base.Values;
-import dev.rollcall.agent.base.WatchedFile;
 import dev.rollcall.agent.discovery.definition.CheckConfig;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Spelling;
+import dev.rollcall.registry.platform.settings.Values;
+import dev.rollcall.registry.platform.settings.WatchedFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

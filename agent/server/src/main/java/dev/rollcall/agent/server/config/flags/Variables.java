@@ -1,8 +1,8 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.common.text.TextFile;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Spelling;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -7,16 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.config.flags.Flag;
-import dev.rollcall.agent.consul.http.ServiceBody;
-import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.adapters.consul.http.ServiceBody;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.flags.ConfigLoader;
+import dev.rollcall.agent.server.config.flags.Flag;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;

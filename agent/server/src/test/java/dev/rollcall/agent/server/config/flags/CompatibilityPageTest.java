@@ -1,9 +1,9 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,14 +77,14 @@ class CompatibilityPageTest {
     @Test
     void namedTestsExist() throws IOException {
         Map<String, String> sources = new TreeMap<>();
-        try (Stream<Path> files = Files.walk(ROOT, 12)) {
+        try (Stream<Path> files = Files.walk(ROOT, 16)) {
             for (Path file : files.filter(each -> each.toString().contains("/src/test/java/"))
                     .filter(Files::isRegularFile)
                     .toList()) {
                 sources.put(file.getFileName().toString().replace(".java", ""), Files.readString(file));
             }
         }
-        String index = Files.readString(ROOT.resolve("agent/it/src/test/ETCD.md"));
+        String index = Files.readString(ROOT.resolve("agent/testing/it/src/test/ETCD.md"));
         Matcher test =
                 Pattern.compile("`([A-Za-z0-9]+(?:Test|IT))\\.([A-Za-z0-9]+)`").matcher(index);
         int found = 0;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.ConfiguredRole;
-import dev.rollcall.agent.config.LogFormat;
-import dev.rollcall.agent.config.LogLevel;
-import dev.rollcall.agent.config.UnixSocketUrl;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.MemberConfig.AutoCompaction;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.ConfiguredRole;
+import dev.rollcall.agent.server.config.LogFormat;
+import dev.rollcall.agent.server.config.LogLevel;
+import dev.rollcall.agent.server.config.UnixSocketUrl;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.MemberConfig.AutoCompaction;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.dns.DnsConfig;
-import dev.rollcall.registry.dns.DnsBalance;
+import dev.rollcall.agent.adapters.dns.DnsConfig;
+import dev.rollcall.agent.adapters.dns.resolve.DnsBalance;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

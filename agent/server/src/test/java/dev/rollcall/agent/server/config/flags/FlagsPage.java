@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 /** Formats the flag table for {@code docs/reference/flags.md}. */
 final class FlagsPage {

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16BE;
@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.config.AgentConfig;
+import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.config.flags;
+package dev.rollcall.agent.server.config.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.config.AgentConfig;
-import dev.rollcall.agent.config.LogLevel;
+import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.LogLevel;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

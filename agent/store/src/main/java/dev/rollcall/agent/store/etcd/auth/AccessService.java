@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.etcd.common.Access;
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
+import dev.rollcall.agent.store.etcd.serving.Access;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.IdentifyRequest;

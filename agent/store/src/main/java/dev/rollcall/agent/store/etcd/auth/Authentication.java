@@ -1,15 +1,15 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.etcd.common.Access;
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
-import dev.rollcall.agent.member.etcd.common.MemberComponents;
-import dev.rollcall.agent.member.etcd.common.ReadWorkers;
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.agent.store.etcd.serving.Access;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.store.etcd.serving.MemberComponents;
+import dev.rollcall.agent.store.etcd.serving.ReadWorkers;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.registry.platform.runtime.Platform;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;

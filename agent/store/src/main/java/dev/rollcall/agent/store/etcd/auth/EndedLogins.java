@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.AccessToken;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.StartException;
-import dev.rollcall.agent.tls.Pem;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.tls.Pem;
+import dev.rollcall.registry.platform.settings.WatchedFile;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import io.jsonwebtoken.Claims;

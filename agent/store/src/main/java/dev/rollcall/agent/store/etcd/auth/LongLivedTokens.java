@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.TokenCreateRequest;
 import dev.rollcall.storage.api.TokenCreateResponse;
 import dev.rollcall.storage.auth.AuthState;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
-import dev.rollcall.agent.member.etcd.common.ReadWorkers;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.etcd.serving.ReadWorkers;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.storage.files.Sha256;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;

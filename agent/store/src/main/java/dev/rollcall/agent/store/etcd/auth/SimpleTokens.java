@@ -1,16 +1,16 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
-import dev.rollcall.agent.member.etcd.common.MemberComponents;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.store.etcd.serving.MemberComponents;
+import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthListener;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.TokenGrant;
+import dev.rollcall.storage.files.Sha256;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.etcd.common.Access;
+import dev.rollcall.agent.store.etcd.serving.Access;
+import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.auth.AuthState;
 import io.vertx.core.Future;

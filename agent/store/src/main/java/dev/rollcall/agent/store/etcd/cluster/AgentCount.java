@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd.cluster;
+package dev.rollcall.agent.store.etcd.cluster;
 
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 
 /**
  * Estimates the agents of the cluster. Each has a watch stream and a lease with instances, but other clients may have many of

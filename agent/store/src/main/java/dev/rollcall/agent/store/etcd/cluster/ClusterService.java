@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.etcd.cluster;
+package dev.rollcall.agent.store.etcd.cluster;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
-import dev.rollcall.agent.member.etcd.common.Writes;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
+import dev.rollcall.agent.store.etcd.serving.Writes;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberAddRequest;

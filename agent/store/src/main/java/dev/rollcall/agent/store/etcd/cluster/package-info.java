@@ -1,5 +1,5 @@
 /** The Cluster service: lists and changes the members. */
 @NullMarked
-package dev.rollcall.agent.member.etcd.cluster;
+package dev.rollcall.agent.store.etcd.cluster;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.server.ServerCall;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

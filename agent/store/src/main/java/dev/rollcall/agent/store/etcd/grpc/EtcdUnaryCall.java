@@ -1,14 +1,14 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.PartsReceiver;
-import dev.rollcall.agent.call.ResponseParts;
-import dev.rollcall.agent.grpc.UnaryListener;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PartsReceiver;
+import dev.rollcall.agent.transport.call.ResponseParts;
+import dev.rollcall.agent.transport.server.UnaryListener;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Handler;
 
 /** Passes the request of a unary call to the backend, and the outcome back. */

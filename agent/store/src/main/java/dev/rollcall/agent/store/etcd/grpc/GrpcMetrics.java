@@ -1,9 +1,9 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Histogram;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Histogram;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.storage.api.GrpcStatus;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;

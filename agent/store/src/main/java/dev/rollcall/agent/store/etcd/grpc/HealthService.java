@@ -1,9 +1,9 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
 import com.google.protobuf.StringValue;
-import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.agent.grpc.UnaryListener;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.server.CallListener;
+import dev.rollcall.agent.transport.server.UnaryListener;
+import dev.rollcall.storage.api.GrpcStatus;
 import java.io.IOException;
 
 /**

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
-import dev.rollcall.agent.api.rpc.GrpcMetrics.CallMeter;
-import dev.rollcall.agent.grpc.ServerCall;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.etcd.grpc.GrpcMetrics.CallMeter;
+import dev.rollcall.agent.transport.server.ServerCall;
+import dev.rollcall.storage.api.GrpcStatus;
 
 /** A call whose messages and outcome are counted. */
 record MeteredCall(ServerCall call, CallMeter meter, long startedNanos) {

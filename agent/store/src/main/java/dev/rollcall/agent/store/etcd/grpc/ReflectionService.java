@@ -1,12 +1,12 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.grpc.CallListener;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.server.CallListener;
 import dev.rollcall.storage.api.AccessProto;
 import dev.rollcall.storage.api.ElectionProto;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.ListServiceResponse;
 import dev.rollcall.storage.api.LockProto;
 import dev.rollcall.storage.api.ReflectionProto;

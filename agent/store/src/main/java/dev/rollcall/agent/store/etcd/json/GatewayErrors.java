@@ -1,9 +1,9 @@
-package dev.rollcall.agent.api.http.gateway;
+package dev.rollcall.agent.store.etcd.json;
 
-import dev.rollcall.agent.api.http.Bodies;
-import dev.rollcall.agent.api.http.RequestFailures;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.RequestFailures;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;

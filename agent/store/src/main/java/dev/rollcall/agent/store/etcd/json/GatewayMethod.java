@@ -1,11 +1,11 @@
-package dev.rollcall.agent.api.http.gateway;
+package dev.rollcall.agent.store.etcd.json;
 
 import static java.util.Map.entry;
 
 import com.google.protobuf.Descriptors.MethodDescriptor;
-import dev.rollcall.agent.api.rpc.GrpcMetrics;
-import dev.rollcall.agent.api.rpc.GrpcMetrics.CallMeter;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.store.etcd.grpc.GrpcMetrics;
+import dev.rollcall.agent.store.etcd.grpc.GrpcMetrics.CallMeter;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.AccessProto;
 import dev.rollcall.storage.api.ElectionProto;
 import dev.rollcall.storage.api.LockProto;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http.gateway;
+package dev.rollcall.agent.store.etcd.json;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -10,9 +10,9 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.WireFormat;
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.registry.platform.settings.Spelling;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

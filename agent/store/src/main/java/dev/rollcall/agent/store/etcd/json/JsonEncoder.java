@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http.gateway;
+package dev.rollcall.agent.store.etcd.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.api.http.gateway;
+package dev.rollcall.agent.store.etcd.json;
 
-import dev.rollcall.net.GrpcStatus;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 

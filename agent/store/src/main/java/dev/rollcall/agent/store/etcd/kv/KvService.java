@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.etcd.kv;
+package dev.rollcall.agent.store.etcd.kv;
 
 import com.google.protobuf.Message;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.RequestTimes;
-import dev.rollcall.agent.member.etcd.common.ResponseHeaders;
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
+import dev.rollcall.agent.store.etcd.serving.ResponseHeaders;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
+import dev.rollcall.agent.store.port.RequestTimes;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.etcd.kv;
+package dev.rollcall.agent.store.etcd.kv;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.member.etcd.common.ServedStream;
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
+import dev.rollcall.agent.store.etcd.serving.ServedStream;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeRequest.SortTarget;

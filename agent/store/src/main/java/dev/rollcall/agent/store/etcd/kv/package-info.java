@@ -1,5 +1,5 @@
 /** The KV service: reads, writes, transactions and compactions. */
 @NullMarked
-package dev.rollcall.agent.member.etcd.kv;
+package dev.rollcall.agent.store.etcd.kv;
 
 import org.jspecify.annotations.NullMarked;

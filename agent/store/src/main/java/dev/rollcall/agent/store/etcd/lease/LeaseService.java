@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member.etcd.lease;
+package dev.rollcall.agent.store.etcd.lease;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.member.etcd.common.ResponseHeaders;
-import dev.rollcall.agent.member.etcd.common.SharedComponents;
-import dev.rollcall.agent.member.etcd.common.StoreViews;
+import dev.rollcall.agent.store.etcd.serving.ResponseHeaders;
+import dev.rollcall.agent.store.etcd.serving.SharedComponents;
+import dev.rollcall.agent.store.etcd.serving.StoreViews;
+import dev.rollcall.agent.store.port.LeaseClock;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseLeasesResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.member.etcd.maintenance;
+package dev.rollcall.agent.store.etcd.maintenance;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.agent.base.Failures;
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.api.StateSnapshots;
-import dev.rollcall.agent.member.etcd.common.ServedStream;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.store.etcd.serving.ServedStream;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.store.port.StateSnapshots;
+import dev.rollcall.agent.transport.call.Failures;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.registry.platform.process.Version;
 import dev.rollcall.storage.api.SnapshotResponse;
+import dev.rollcall.storage.files.Sha256;
 import java.security.MessageDigest;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

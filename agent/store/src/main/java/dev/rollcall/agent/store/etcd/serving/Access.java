@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.CallContext;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;

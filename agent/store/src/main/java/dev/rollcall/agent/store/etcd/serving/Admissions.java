@@ -1,11 +1,11 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.base.net.DecodeQueue;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.common.crowd.AdmissionQueue;
-import dev.rollcall.common.crowd.AdmissionTicks;
+import dev.rollcall.agent.store.port.LeaseClock;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.net.DecodeQueue;
+import dev.rollcall.storage.api.pacing.AdmissionQueue;
+import dev.rollcall.storage.api.pacing.AdmissionTicks;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 

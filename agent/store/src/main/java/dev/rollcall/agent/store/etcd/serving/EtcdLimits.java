@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
 /**
  * Limits for clients of a member. Requests above a limit get a typed error or are delayed by flow control.

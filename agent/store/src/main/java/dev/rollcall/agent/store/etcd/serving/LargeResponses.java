@@ -1,14 +1,14 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.base.Failures;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.PartsReceiver;
-import dev.rollcall.agent.call.ResponseParts;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Failures;
+import dev.rollcall.agent.transport.call.PartsReceiver;
+import dev.rollcall.agent.transport.call.ResponseParts;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.mvcc.ResponseEncoder;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import dev.rollcall.storage.mvcc.StateReplacedException;

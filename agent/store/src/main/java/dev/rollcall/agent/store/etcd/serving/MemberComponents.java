@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.member.api.LeaderMover;
-import dev.rollcall.agent.member.api.LeaseClock;
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.agent.member.api.ReadIndex;
-import dev.rollcall.agent.member.api.RequestTimes;
-import dev.rollcall.agent.member.api.RevisionNotifier;
-import dev.rollcall.agent.member.api.StateSnapshots;
+import dev.rollcall.agent.store.port.LeaderMover;
+import dev.rollcall.agent.store.port.LeaseClock;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.store.port.Proposer;
+import dev.rollcall.agent.store.port.ReadIndex;
+import dev.rollcall.agent.store.port.RequestTimes;
+import dev.rollcall.agent.store.port.RevisionNotifier;
+import dev.rollcall.agent.store.port.StateSnapshots;
 
 /**
  * Components of a member that the etcd services use.

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.common.heap.HeapPool;
+import dev.rollcall.registry.platform.heap.HeapPool;
 import java.util.concurrent.atomic.LongAdder;
 
 /**

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.agent.member.api.Proposer;
-import dev.rollcall.common.heap.HeapPool;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.store.port.Proposer;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.registry.platform.heap.HeapPool;
 import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.mvcc.ResponseSizeCheck;
 import io.vertx.core.Future;

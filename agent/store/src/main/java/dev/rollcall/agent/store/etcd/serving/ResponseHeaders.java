@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.member.api.MemberInfo;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.storage.api.ResponseHeader;
 import java.io.IOException;
 

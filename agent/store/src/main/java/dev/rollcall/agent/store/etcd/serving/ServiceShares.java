@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.member.api.MemberInfo;
-import dev.rollcall.common.heap.HeapPool;
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.registry.platform.heap.HeapPool;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.auth.ServiceRanges;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.transport.call.CallContext;
 import io.vertx.core.Future;
 
 /** Components that the etcd services of one member share. */

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberRuntime;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.ResponseHeader;

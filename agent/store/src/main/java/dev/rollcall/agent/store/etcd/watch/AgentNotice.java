@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
 import dev.rollcall.storage.lease.LeaseTable;
 import java.util.List;

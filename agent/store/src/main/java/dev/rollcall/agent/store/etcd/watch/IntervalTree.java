@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
-import dev.rollcall.common.heap.ShrinkingSet;
+import dev.rollcall.registry.platform.heap.ShrinkingSet;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import java.util.ArrayList;

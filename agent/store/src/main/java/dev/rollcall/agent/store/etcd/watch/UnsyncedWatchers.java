@@ -1,9 +1,9 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
-import dev.rollcall.agent.base.Failures;
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.etcd.common.ReadBudget;
-import dev.rollcall.agent.member.etcd.common.ReadWorkers;
+import dev.rollcall.agent.store.etcd.serving.ReadBudget;
+import dev.rollcall.agent.store.etcd.serving.ReadWorkers;
+import dev.rollcall.agent.store.port.MemberRuntime;
+import dev.rollcall.agent.transport.call.Failures;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.mvcc.KvStore;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
-import dev.rollcall.agent.member.api.MemberRuntime;
-import dev.rollcall.agent.member.etcd.common.ReadWorkers;
+import dev.rollcall.agent.store.etcd.serving.ReadWorkers;
+import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.mvcc.RevisionEvents;
 import dev.rollcall.storage.mvcc.RevisionFeed;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.KeyValue;

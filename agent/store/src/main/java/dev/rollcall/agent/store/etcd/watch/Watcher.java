@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
-import dev.rollcall.agent.base.store.PrivateField;
+import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.common.heap.ShrinkingSet;
+import dev.rollcall.registry.platform.heap.ShrinkingSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

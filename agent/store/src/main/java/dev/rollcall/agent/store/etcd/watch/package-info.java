@@ -1,5 +1,5 @@
-/** The Watch service. Start with {@link dev.rollcall.agent.member.etcd.watch.WatchHub}. */
+/** The Watch service. Start with {@link dev.rollcall.agent.store.etcd.watch.WatchHub}. */
 @NullMarked
-package dev.rollcall.agent.member.etcd.watch;
+package dev.rollcall.agent.store.etcd.watch;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer.message;
+package dev.rollcall.agent.store.peer.message;
 
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;

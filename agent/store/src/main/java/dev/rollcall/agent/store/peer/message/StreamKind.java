@@ -1,4 +1,4 @@
-package dev.rollcall.agent.member.peer.message;
+package dev.rollcall.agent.store.peer.message;
 
 /** The streams from one member to another. Each is a separate connection, so that they do not block each other. */
 public enum StreamKind {

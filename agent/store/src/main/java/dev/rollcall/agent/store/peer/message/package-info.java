@@ -1,5 +1,5 @@
 /** Frame types of the peer protocol, and the payloads of forwarded proposals and lease renewals. */
 @NullMarked
-package dev.rollcall.agent.member.peer.message;
+package dev.rollcall.agent.store.peer.message;
 
 import org.jspecify.annotations.NullMarked;

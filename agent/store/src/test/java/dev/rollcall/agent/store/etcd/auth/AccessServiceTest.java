@@ -1,19 +1,18 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.assertError;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.assertError;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
@@ -30,6 +29,7 @@ import dev.rollcall.storage.api.DefragmentRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.IdentifyRequest;
 import dev.rollcall.storage.api.IdentifyResponse;
 import dev.rollcall.storage.api.Permission;

@@ -1,22 +1,22 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.assertError;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.parse;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.putOf;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.assertError;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.putOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.base.store.PrivateField;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
-import dev.rollcall.agent.member.etcd.TestSink;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.etcd.TestSink;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PrivateField;
+import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthEnableResponse;

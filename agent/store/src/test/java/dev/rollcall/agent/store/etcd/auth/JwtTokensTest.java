@@ -1,13 +1,13 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.agent.base.WatchedFile;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.api.StartException;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.registry.platform.settings.WatchedFile;
 import dev.rollcall.storage.auth.Principal;
 import java.io.IOException;
 import java.nio.file.Files;

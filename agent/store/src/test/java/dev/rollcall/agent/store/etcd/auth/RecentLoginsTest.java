@@ -1,10 +1,10 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.api.VertxRuntime;
+import dev.rollcall.agent.store.port.VertxRuntime;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.member.etcd.auth;
+package dev.rollcall.agent.store.etcd.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.member.etcd.FakeMember;
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.agent.store.etcd.FakeMember;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.storage.api.AuthUserAddRequest;
 import dev.rollcall.storage.api.AuthUserGrantRoleRequest;
 import dev.rollcall.storage.apply.CommandKind;

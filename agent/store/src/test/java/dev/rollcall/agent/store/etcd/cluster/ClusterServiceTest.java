@@ -1,15 +1,15 @@
-package dev.rollcall.agent.member.etcd.cluster;
+package dev.rollcall.agent.store.etcd.cluster;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.assertError;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.assertError;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.member.etcd.FakeMember;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.agent.store.etcd.FakeMember;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberAddRequest;

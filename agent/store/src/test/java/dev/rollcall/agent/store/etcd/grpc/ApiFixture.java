@@ -1,11 +1,12 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.agent.grpc.GrpcService;
-import dev.rollcall.agent.grpc.ReadinessGate;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.agent.transport.server.GrpcService;
+import dev.rollcall.agent.transport.server.ReadinessGate;
+import dev.rollcall.registry.platform.metrics.Metrics;
 
 /** Serves backends with the gRPC services of an agent. */
 public final class ApiFixture extends ServerFixture {
@@ -16,11 +17,11 @@ public final class ApiFixture extends ServerFixture {
     }
 
     @Override
-    GrpcService service(Backend backend) {
+    protected GrpcService service(Backend backend) {
         return EtcdGrpcService.of(backend, 1_572_864, false, new GrpcMetrics(metrics), others -> {});
     }
 
-    GrpcServer serve(Backend backend, int port, ConnectionLimits limits, boolean reflection) {
+    public GrpcServer serve(Backend backend, int port, ConnectionLimits limits, boolean reflection) {
         ReadinessGate gate = new ReadinessGate();
         gate.open(EtcdGrpcService.of(backend, 1_572_864, reflection, new GrpcMetrics(metrics), others -> {}));
         return serve(gate, port, limits, 2);

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,15 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.agent.grpc.KeepaliveTimes;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.RecordedResponses;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.agent.transport.server.KeepaliveTimes;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;

@@ -1,16 +1,18 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.channel.FrameChannel;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.grpc.ConnectionLimits;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.FrameChannel;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import io.netty.buffer.ByteBuf;
@@ -275,7 +277,7 @@ class GrpcProtocolTest {
     private Response send(String path, Map<String, String> moreHeaders, Buffer body, int flags) {
         Http2Headers headers = GrpcChannel.headers("127.0.0.1", path);
         moreHeaders.forEach(headers::add);
-        return client.<Response>connect(new Endpoint("127.0.0.1", port), (channel, sent) -> {
+        return client.<Response>connect(new StoreEndpoint("127.0.0.1", port), (channel, sent) -> {
                     Response response = new Response();
                     var frames = new FrameChannel(
                             channel, Http2CodecUtil.DEFAULT_WINDOW_SIZE, new DefaultHttp2HeadersDecoder(), response);

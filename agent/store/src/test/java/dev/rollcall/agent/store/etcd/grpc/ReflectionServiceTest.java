@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.store.etcd.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,9 +7,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.grpc.ConnectionLimits;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
 import dev.rollcall.storage.api.ServerReflectionRequest;
 import dev.rollcall.storage.api.ServerReflectionResponse;
 import dev.rollcall.storage.api.ServiceResponse;
@@ -36,7 +38,7 @@ class ReflectionServiceTest {
     private static final int NOT_FOUND = 5;
 
     private final ApiFixture server = new ApiFixture();
-    private final Endpoint endpoint =
+    private final StoreEndpoint endpoint =
             ServerFixture.endpoint(server.serve(new MemoryBackend(), 0, ConnectionLimits.DEFAULT, true));
     private final GrpcClient client = GrpcClient.client(server.vertx());
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http.gateway;
+package dev.rollcall.agent.store.etcd.json;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.member.etcd.maintenance;
+package dev.rollcall.agent.store.etcd.maintenance;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.assertError;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.assertError;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,17 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.member.etcd.FakeMember;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
-import dev.rollcall.agent.member.etcd.TestSink;
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
+import dev.rollcall.agent.store.etcd.FakeMember;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.etcd.TestSink;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
-import dev.rollcall.registry.fixture.Await;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AlarmType;

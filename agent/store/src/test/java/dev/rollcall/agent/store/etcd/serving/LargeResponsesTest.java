@@ -1,19 +1,19 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.assertError;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.join;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.assertError;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.join;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.PartsReceiver;
-import dev.rollcall.agent.member.api.VertxRuntime;
-import dev.rollcall.agent.member.etcd.LimitsBuilder;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.etcd.LimitsBuilder;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.port.VertxRuntime;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PartsReceiver;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;

@@ -1,18 +1,18 @@
-package dev.rollcall.agent.member.etcd.common;
+package dev.rollcall.agent.store.etcd.serving;
 
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.bytes;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.join;
-import static dev.rollcall.agent.member.etcd.MemberBackendFixture.putOf;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.join;
+import static dev.rollcall.agent.store.etcd.MemberBackendFixture.putOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.member.etcd.MemberBackendFixture;
+import dev.rollcall.agent.store.etcd.MemberBackendFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.api.http.request;
+package dev.rollcall.agent.transport.http.request;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.agent.api.LoggedLines;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.http.LoggedLines;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.testing.bench;
 
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.bench.load.LeaseExpiryLoad;
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
-import dev.rollcall.agent.bench.load.ProgressBar;
+import dev.rollcall.agent.testing.bench.load.ConnectionPool;
+import dev.rollcall.agent.testing.bench.load.LeaseExpiryLoad;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.LoadResult;
+import dev.rollcall.agent.testing.bench.load.ProgressBar;
 import io.vertx.core.json.JsonObject;
 import picocli.CommandLine.Command;
 

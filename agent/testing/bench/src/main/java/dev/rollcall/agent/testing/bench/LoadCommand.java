@@ -1,16 +1,16 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.testing.bench;
 
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.bench.load.KeyedRequests;
-import dev.rollcall.agent.bench.load.Load;
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
-import dev.rollcall.agent.bench.load.ProgressBar;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.RemoteCommand;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.testing.bench.load.ConnectionPool;
+import dev.rollcall.agent.testing.bench.load.KeyedRequests;
+import dev.rollcall.agent.testing.bench.load.Load;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.LoadResult;
+import dev.rollcall.agent.testing.bench.load.ProgressBar;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Locale;
@@ -79,9 +79,9 @@ abstract class LoadCommand extends RemoteCommand implements Callable<Integer> {
         if (error != null) {
             throw usage("--" + error);
         }
-        List<Endpoint> endpoints = endpoints();
+        List<StoreEndpoint> endpoints = endpoints();
         TlsCredentials tls = tls();
-        refuseIf(tls == null && endpoints.stream().anyMatch(Endpoint::tls), "endpoints with https need --cacert");
+        refuseIf(tls == null && endpoints.stream().anyMatch(StoreEndpoint::tls), "endpoints with https need --cacert");
         try (GrpcClient client = new GrpcClient(threads, tls);
                 ConnectionPool pool = new ConnectionPool(client, endpoints, conns, () -> 0)) {
             return run(pool, options).failed() == 0 ? 0 : 1;

@@ -1,5 +1,5 @@
 /** The commands below {@code rollcall bench}: loads for servers of the etcd v3 API, and comparisons with other servers. */
 @NullMarked
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.testing.bench;
 
 import org.jspecify.annotations.NullMarked;

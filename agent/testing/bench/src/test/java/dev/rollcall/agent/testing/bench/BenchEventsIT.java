@@ -1,7 +1,9 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.bench;
 
-import static dev.rollcall.agent.process.BenchCompareIT.assertRows;
+import static dev.rollcall.agent.testing.bench.BenchCompareIT.assertRows;
 
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.LongTest;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,9 +1,11 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.bench;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.LongTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

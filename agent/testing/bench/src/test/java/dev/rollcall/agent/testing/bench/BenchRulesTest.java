@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench;
+package dev.rollcall.agent.testing.bench;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -6,10 +6,10 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.rollcall.registry.fixture.MainClassesOnly;
+import dev.rollcall.client.fixture.MainClassesOnly;
 
 /** Checks the dependency rules of the benchmarks. */
-@AnalyzeClasses(packages = "dev.rollcall.agent.bench", importOptions = MainClassesOnly.class)
+@AnalyzeClasses(packages = "dev.rollcall.agent.testing.bench", importOptions = MainClassesOnly.class)
 class BenchRulesTest {
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES =

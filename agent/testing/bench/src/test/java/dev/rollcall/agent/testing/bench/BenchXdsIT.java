@@ -1,10 +1,12 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.bench;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.bench.compare.EnvoyBenchmark;
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.bench.compare.EnvoyBenchmark;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.LongTest;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

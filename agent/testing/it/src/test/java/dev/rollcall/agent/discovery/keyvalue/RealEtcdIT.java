@@ -1,4 +1,4 @@
-package dev.rollcall.agent.keyvalue;
+package dev.rollcall.agent.discovery.keyvalue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,18 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.rpc.ApiFixture;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValueException;
+import dev.rollcall.agent.store.etcd.grpc.ApiFixture;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.RangeRequest;
@@ -44,7 +44,8 @@ class RealEtcdIT {
     void start(@TempDir Path directory) {
         etcd = RealEtcd.assume(directory);
         ClientOptions quick = new ClientOptions(2_000, 7_000, 32 * 1024 * 1024, 1_000, 500, 1_000, 3_000);
-        upstream = new Upstream(fixture.vertx(), List.of(new Endpoint("127.0.0.1", etcd.port())), quick, new Random(1));
+        upstream = new Upstream(
+                fixture.vertx(), List.of(new StoreEndpoint("127.0.0.1", etcd.port())), quick, new Random(1));
         fixture.closeLater(upstream::close);
         EtcdClient typed = new EtcdClient(fixture.vertx(), upstream);
         fixture.closeLater(typed::close);

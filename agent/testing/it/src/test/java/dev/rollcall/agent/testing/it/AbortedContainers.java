@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

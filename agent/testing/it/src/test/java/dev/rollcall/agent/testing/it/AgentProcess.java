@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An agent in its own operating system process, which can be started, stopped and killed repeatedly. */
 public final class AgentProcess implements AutoCloseable {
-    static final List<String> JAVA = List.of(
+    public static final List<String> JAVA = List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1");

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
@@ -43,7 +43,7 @@ public final class BackgroundClient implements AutoCloseable {
 
     public BackgroundClient(int port) {
         upstream = new Upstream(
-                vertx, List.of(new Endpoint("127.0.0.1", port)), LONG_TIMEOUTS, new Random(TestBuild.SEED));
+                vertx, List.of(new StoreEndpoint("127.0.0.1", port)), LONG_TIMEOUTS, new Random(TestBuild.SEED));
         thread.start();
     }
 

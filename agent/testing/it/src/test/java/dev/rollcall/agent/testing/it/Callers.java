@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.HostPort;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

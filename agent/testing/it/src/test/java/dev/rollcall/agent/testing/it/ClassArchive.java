@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.common.file.AtomicFile;
+import dev.rollcall.storage.files.AtomicFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -52,10 +52,10 @@ final class ClassArchive {
         Set<String> classes = new LinkedHashSet<>();
         for (List<String> run : List.of(
                 List.of(
-                        "dev.rollcall.agent.AppCdsTraining",
+                        "dev.rollcall.agent.server.AppCdsTraining",
                         "tls",
                         work.resolve("data").toString()),
-                List.of("dev.rollcall.agent.Main", "services", "--help"))) {
+                List.of("dev.rollcall.agent.server.Main", "services", "--help"))) {
             java(
                     work,
                     Stream.concat(Stream.of("-XX:DumpLoadedClassList=" + list), run.stream())

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class ControlPlane implements AutoCloseable {
     /** The chart of this checkout. */
     public static final Path CHART =
-            Path.of("../../deploy/helm/rollcall").toAbsolutePath().normalize();
+            Path.of("../../../deploy/helm/rollcall").toAbsolutePath().normalize();
 
     public static final String ADMIN_TOKEN = ApiServer.TOKEN;
 

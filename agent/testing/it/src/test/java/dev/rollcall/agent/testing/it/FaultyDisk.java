@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

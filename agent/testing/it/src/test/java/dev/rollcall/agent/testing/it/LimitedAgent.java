@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

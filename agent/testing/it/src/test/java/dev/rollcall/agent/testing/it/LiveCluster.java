@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Member;
@@ -221,7 +221,7 @@ public final class LiveCluster implements AutoCloseable {
         Upstream client = clients.computeIfAbsent(
                 at.name,
                 name -> new Upstream(
-                        vertx, Endpoint.parseList(at.client), ClientOptions.DEFAULT, new Random(TestBuild.SEED)));
+                        vertx, StoreEndpoint.parseList(at.client), ClientOptions.DEFAULT, new Random(TestBuild.SEED)));
         try {
             byte[] response = client.unary(
                             method,

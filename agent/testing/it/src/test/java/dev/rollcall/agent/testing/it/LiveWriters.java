@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.HashKVRequest;
 import dev.rollcall.storage.api.HashKVResponse;
 import dev.rollcall.storage.api.KeyValue;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ public final class NativeExecutable {
 
     /** A relative path begins at the root of the checkout. */
     public static Path path() {
-        Path file = Path.of("../..").resolve(FILE).toAbsolutePath().normalize();
+        Path file = Path.of("../../..").resolve(FILE).toAbsolutePath().normalize();
         if (!Files.isRegularFile(file)) {
             throw new IllegalStateException(
                     "-Drollcall.native names no file: " + file + "; run mvn -B package -Pnative -DskipTests");

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.agent.member.peer.PeerProxy;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.store.peer.PeerProxy;
+import dev.rollcall.client.fixture.Await;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.cluster.Member;
 import io.etcd.jetcd.maintenance.StatusResponse;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

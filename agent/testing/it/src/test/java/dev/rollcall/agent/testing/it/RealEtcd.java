@@ -1,7 +1,7 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

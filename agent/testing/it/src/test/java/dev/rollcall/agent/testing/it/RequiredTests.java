@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.PutRequest;
@@ -113,7 +113,7 @@ public final class SingleAttemptWriters implements AutoCloseable {
     }
 
     private EndpointClient client(String url) {
-        return new EndpointClient(vertx, Endpoint.parseList(url).get(0), ClientOptions.DEFAULT);
+        return new EndpointClient(vertx, StoreEndpoint.parseList(url).get(0), ClientOptions.DEFAULT);
     }
 
     private Outcome outcome(EndpointClient client, PutRequest put) {

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.AlarmMember;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;

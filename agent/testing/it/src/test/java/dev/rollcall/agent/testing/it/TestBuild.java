@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 /** The settings that all tests of a build share. */
 public final class TestBuild {

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
 import java.net.URI;

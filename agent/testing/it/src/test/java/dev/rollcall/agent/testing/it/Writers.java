@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.options.GetOption;

@@ -1,5 +1,5 @@
 /** Tests with real agent processes. */
 @NullMarked
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.it;
 
 import org.jspecify.annotations.NullMarked;

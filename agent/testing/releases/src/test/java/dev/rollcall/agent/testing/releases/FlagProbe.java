@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import java.io.IOException;
 import java.nio.file.Files;

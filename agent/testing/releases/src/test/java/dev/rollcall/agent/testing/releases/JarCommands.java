@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -117,7 +117,7 @@ final class JarCommands {
     /** The flags in the help, and those of etcd that the build recognises. They need not be accepted. */
     Set<String> flagNames() throws ReflectiveOperationException {
         Set<String> names = new TreeSet<>(matches(OPTION, run("agent --help").output()));
-        Class<?> table = loader.loadClass("dev.rollcall.agent.config.flags.EtcdFlags");
+        Class<?> table = loader.loadClass("dev.rollcall.agent.server.config.flags.EtcdFlags");
         for (Field field : table.getDeclaredFields()) {
             field.setAccessible(true);
             if (field.get(null) instanceof Map<?, ?> flags) {

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.process.UpgradeTable.Break;
+import dev.rollcall.agent.testing.releases.UpgradeTable.Break;
+import dev.rollcall.registry.platform.process.Version;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.FileSystem;

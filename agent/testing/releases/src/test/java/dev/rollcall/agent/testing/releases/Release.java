@@ -1,8 +1,9 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.rollcall.agent.testing.it.TestBuild;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,8 +18,9 @@ import java.util.List;
  */
 record Release(String commit, String version) {
     /** The root of this checkout. */
-    static final Path CHECKOUT =
-            Path.of(System.getProperty("basedir", ""), "../..").toAbsolutePath().normalize();
+    static final Path CHECKOUT = Path.of(System.getProperty("basedir", ""), "../../..")
+            .toAbsolutePath()
+            .normalize();
 
     static final Release LAST = read();
 

@@ -1,11 +1,16 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

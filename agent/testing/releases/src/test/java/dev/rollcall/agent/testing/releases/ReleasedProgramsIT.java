@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.TestCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -81,7 +83,8 @@ class ReleasedProgramsIT {
     /** The programs follow the manual of the release. {@link SecureUpgradeIT} runs the other one. */
     @Test
     void programOfTheGuideCompilesAndItsOldClassesRun(@TempDir Path directory) throws Exception {
-        List<String> sources = files(Release.CHECKOUT.resolve("agent/releases/src/test/resources/programs"), ".java");
+        List<String> sources =
+                files(Release.CHECKOUT.resolve("agent/testing/releases/src/test/resources/programs"), ".java");
         // The resolver leaves it to the program to depend on Micrometer.
         String micrometer = files(Release.LAST.jar().resolveSibling("lib"), ".jar").stream()
                 .filter(jar -> jar.contains("micrometer"))

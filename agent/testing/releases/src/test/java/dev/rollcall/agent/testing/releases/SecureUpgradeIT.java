@@ -1,9 +1,14 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -138,7 +143,7 @@ class SecureUpgradeIT {
             IntStream.range(0, SIDECAR).forEach(i -> lookUp(withToken, program, i));
         });
 
-        Path source = Release.CHECKOUT.resolve("agent/releases/src/test/resources/programs/SecureGateway.java");
+        Path source = Release.CHECKOUT.resolve("agent/testing/releases/src/test/resources/programs/SecureGateway.java");
         traffic.startGateway(directory, "/", source.toString(), voters, certificates.toString());
         traffic.repeat("a program on the sidecar's host", () -> {
             if (away.get() != SIDECAR) {

@@ -1,16 +1,19 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.RunningCommand;
 import dev.rollcall.client.Endpoint;
 import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Registration;
 import dev.rollcall.client.Rollcall;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Labels;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;

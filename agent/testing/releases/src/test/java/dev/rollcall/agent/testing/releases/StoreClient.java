@@ -1,18 +1,18 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.AuthenticateRequest;
@@ -41,7 +41,7 @@ final class StoreClient implements AutoCloseable {
     private CallContext context = CallContext.INTERNAL;
 
     StoreClient(int port) {
-        client = new EndpointClient(vertx, new Endpoint("127.0.0.1", port), ClientOptions.DEFAULT);
+        client = new EndpointClient(vertx, new StoreEndpoint("127.0.0.1", port), ClientOptions.DEFAULT);
         // On a loaded machine the first connection can time out.
         Await.until("the client is connected", () -> {
             client.probe().await();

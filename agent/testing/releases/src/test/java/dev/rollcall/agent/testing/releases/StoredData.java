@@ -1,10 +1,11 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.TextFormat;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.AlarmRequest;
 import dev.rollcall.storage.api.AlarmResponse;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
@@ -43,7 +44,7 @@ import java.util.TreeSet;
 /** Where the recorded data of a release is, and how its content is read from an agent. */
 final class StoredData {
     /** Has a directory for each release, which is named after its commit. */
-    static final Path RECORDINGS = Release.CHECKOUT.resolve("agent/releases/src/test/data");
+    static final Path RECORDINGS = Release.CHECKOUT.resolve("agent/testing/releases/src/test/data");
 
     static final String MEMBER = "n1";
     static final String PASSWORD = "recorded";

@@ -1,12 +1,15 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.AlarmRequest.AlarmAction;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import io.vertx.core.json.Json;
@@ -55,7 +58,7 @@ class StoredDataIT {
 
     @Test
     void lastReleaseIsRecorded() throws IOException {
-        assertTrue(releases().contains(Release.LAST.name()), "record it as agent/releases/README.md describes");
+        assertTrue(releases().contains(Release.LAST.name()), "record it as agent/testing/releases/README.md describes");
     }
 
     @ParameterizedTest

@@ -1,9 +1,11 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
-import static dev.rollcall.agent.process.StoredData.put;
+import static dev.rollcall.agent.testing.releases.StoredData.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.File;

@@ -1,9 +1,10 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
-import static dev.rollcall.agent.process.StoredData.put;
-import static dev.rollcall.agent.process.StoredData.send;
-import static dev.rollcall.agent.process.StoredRouting.awaitEndpoints;
+import static dev.rollcall.agent.testing.releases.StoredData.put;
+import static dev.rollcall.agent.testing.releases.StoredData.send;
+import static dev.rollcall.agent.testing.releases.StoredRouting.awaitEndpoints;
 
+import dev.rollcall.agent.testing.it.AgentProcess;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 

@@ -1,9 +1,13 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCluster;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -1,16 +1,19 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
-import static dev.rollcall.agent.process.StoredData.put;
+import static dev.rollcall.agent.testing.releases.StoredData.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.rollcall.agent.client.Clients;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.Clients;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.ControlPlane;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.imports.Importer;
 import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
-import dev.rollcall.agent.process.UpgradeTable.Break;
+import dev.rollcall.agent.testing.releases.UpgradeTable.Break;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

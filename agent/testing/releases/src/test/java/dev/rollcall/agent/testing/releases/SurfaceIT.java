@@ -1,9 +1,10 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.rollcall.agent.testing.it.NativeExecutable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init")
 class SurfaceIT {
-    private static final Path DATA = Release.CHECKOUT.resolve("agent/releases/src/test/resources/surface");
+    private static final Path DATA = Release.CHECKOUT.resolve("agent/testing/releases/src/test/resources/surface");
     private static final Path RECORDED = DATA.resolve(Release.LAST.name());
 
     /** The metrics that docs/reference/runtimes.md#the-native-executable lists as missing. The release is recorded on the JVM. */

@@ -1,8 +1,10 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process;
+package dev.rollcall.agent.testing.releases;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.UpgradeTable.Break;
+import dev.rollcall.agent.testing.releases.UpgradeTable.Break;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

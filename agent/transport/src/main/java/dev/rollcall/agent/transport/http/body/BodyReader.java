@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http.body;
+package dev.rollcall.agent.transport.http.body;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.api.http.body;
+package dev.rollcall.agent.transport.http.body;
 
-import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.grpc.ClientMemory;
+import dev.rollcall.agent.transport.server.ClientConnections;
+import dev.rollcall.agent.transport.server.ClientMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http.body;
+package dev.rollcall.agent.transport.http.body;
 
 /** A request that is rejected with an HTTP status. The message is the text of the error response. */
 public final class RejectedException extends RuntimeException {

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.api.http.body;
+package dev.rollcall.agent.transport.http.body;
 
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.api.http.request;
+package dev.rollcall.agent.transport.http.request;
 
-import dev.rollcall.agent.api.http.PartStream;
-import dev.rollcall.agent.base.net.HostAddress;
-import dev.rollcall.agent.call.BasicCredentials;
-import dev.rollcall.agent.call.Caller;
-import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.tls.CertificateNames;
+import dev.rollcall.agent.transport.call.BasicCredentials;
+import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.server.ClientConnections;
+import dev.rollcall.agent.transport.tls.CertificateNames;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.api.http.request;
+package dev.rollcall.agent.transport.http.request;
 
-import dev.rollcall.agent.api.http.ClientDisconnect;
-import dev.rollcall.agent.api.http.PartStream;
-import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.ClientDisconnect;
+import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.http.body.RejectedException;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;

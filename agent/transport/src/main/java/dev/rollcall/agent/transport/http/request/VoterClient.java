@@ -1,8 +1,8 @@
-package dev.rollcall.agent.api.http.request;
+package dev.rollcall.agent.transport.http.request;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -91,7 +91,7 @@ public final class VoterClient {
         if (current == null || (since != null && System.nanoTime() - since < WITHOUT_ROUTE_NANOS)) {
             return Future.failedFuture(new RejectedException(503, "no voter answers queries"));
         }
-        Endpoint endpoint = Endpoint.parse(current);
+        StoreEndpoint endpoint = StoreEndpoint.parse(current);
         RequestOptions options = new RequestOptions()
                 .setMethod(method)
                 .setHost(endpoint.host())

@@ -1,5 +1,5 @@
 /** What discovery needs of an HTTP request, without the types of the server. */
 @NullMarked
-package dev.rollcall.agent.api.http.request;
+package dev.rollcall.agent.transport.http.request;
 
 import org.jspecify.annotations.NullMarked;

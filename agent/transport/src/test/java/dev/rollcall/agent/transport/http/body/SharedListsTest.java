@@ -1,8 +1,8 @@
-package dev.rollcall.agent.api.http.body;
+package dev.rollcall.agent.transport.http.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
 import io.vertx.core.buffer.Buffer;
 import java.util.Iterator;
 import java.util.List;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.api.http.request;
+package dev.rollcall.agent.transport.http.request;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

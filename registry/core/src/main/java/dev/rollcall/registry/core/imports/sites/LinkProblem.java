@@ -1,4 +1,4 @@
-package dev.rollcall.registry.sites;
+package dev.rollcall.registry.core.imports.sites;
 
 import dev.rollcall.registry.model.LinkState;
 import java.util.Optional;

@@ -1,17 +1,17 @@
-package dev.rollcall.registry.sites;
+package dev.rollcall.registry.core.imports.sites;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.text.PlainText;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.table.StandaloneTable;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.LinkState.Phase;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
-import dev.rollcall.registry.port.KeyValue.Compare;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.StandaloneTable;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;

@@ -1,12 +1,12 @@
-package dev.rollcall.registry.sites;
+package dev.rollcall.registry.core.imports.sites;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.core.table.Sites;
+import dev.rollcall.registry.core.table.StandaloneTable;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteLink;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.table.Sites;
-import dev.rollcall.registry.table.StandaloneTable;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;

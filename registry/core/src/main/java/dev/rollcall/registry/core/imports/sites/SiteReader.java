@@ -1,16 +1,16 @@
-package dev.rollcall.registry.sites;
+package dev.rollcall.registry.core.imports.sites;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.mirror.MovedPrefix;
-import dev.rollcall.registry.mirror.TimedStore;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.MovedPrefix;
+import dev.rollcall.registry.core.store.mirror.TimedStore;
+import dev.rollcall.registry.core.table.StandaloneTable;
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.table.StandaloneTable;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.sites;
+package dev.rollcall.registry.core.imports.sites;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,6 +1,7 @@
-package dev.rollcall.registry.heartbeat;
+package dev.rollcall.registry.core.register.heartbeat;
 
-import dev.rollcall.registry.local.OverrideChange;
+import dev.rollcall.registry.core.register.OverrideChange;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -8,7 +9,6 @@ import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.heartbeat;
+package dev.rollcall.registry.core.register.heartbeat;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.check.CheckResult.Outcome;
-import dev.rollcall.registry.check.Probes;
+import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.liveness.Prober;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.corrections.Prober;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.HashSet;

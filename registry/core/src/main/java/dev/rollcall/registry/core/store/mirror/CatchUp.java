@@ -1,10 +1,10 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
-import dev.rollcall.common.crowd.AdmissionQueue;
-import dev.rollcall.common.crowd.Crowd;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.port.Pacing;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.store.Pacing;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.api.pacing.AdmissionQueue;
+import dev.rollcall.storage.api.pacing.Crowd;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,8 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Sample;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Sample;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;

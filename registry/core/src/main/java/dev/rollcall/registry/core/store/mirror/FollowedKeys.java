@@ -1,11 +1,11 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
-import dev.rollcall.registry.mirror.Fingerprint.Query;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Range;
-import dev.rollcall.registry.port.KeyValue.Sample;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValue.WatchHandler;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Range;
+import dev.rollcall.registry.core.store.KeyValue.Sample;
+import dev.rollcall.registry.core.store.KeyValue.Watch;
+import dev.rollcall.registry.core.store.KeyValue.WatchHandler;
+import dev.rollcall.registry.core.store.mirror.Fingerprint.Query;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -14,23 +14,23 @@ import java.util.List;
  *
  * @param names the prefix or the single keys; none for a lease
  */
-record Selection(Kind kind, List<String> names, long leaseId) {
+record FollowedKeys(Kind kind, List<String> names, long leaseId) {
     enum Kind {
         PREFIX,
         KEYS,
         LEASE
     }
 
-    static Selection ofPrefix(String prefix) {
-        return new Selection(Kind.PREFIX, List.of(prefix), 0);
+    static FollowedKeys ofPrefix(String prefix) {
+        return new FollowedKeys(Kind.PREFIX, List.of(prefix), 0);
     }
 
-    static Selection ofKeys(List<String> keys) {
-        return new Selection(Kind.KEYS, List.copyOf(keys), 0);
+    static FollowedKeys ofKeys(List<String> keys) {
+        return new FollowedKeys(Kind.KEYS, List.copyOf(keys), 0);
     }
 
-    static Selection ofLease(long leaseId) {
-        return new Selection(Kind.LEASE, List.of(), leaseId);
+    static FollowedKeys ofLease(long leaseId) {
+        return new FollowedKeys(Kind.LEASE, List.of(), leaseId);
     }
 
     List<Watch> watch(KeyValue store, long fromRevision, WatchHandler handler) {

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
 /** The changes after a revision cannot be read: the store has compacted them, or has another history. */
 public final class HistoryLostException extends RuntimeException {

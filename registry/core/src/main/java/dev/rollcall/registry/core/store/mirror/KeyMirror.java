@@ -1,19 +1,19 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.net.Backoff;
-import dev.rollcall.registry.mirror.Fingerprint.Expectation;
-import dev.rollcall.registry.port.KeyValue;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Get;
-import dev.rollcall.registry.port.KeyValue.LeaseState;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.port.KeyValue.Sample;
-import dev.rollcall.registry.port.KeyValue.TxnResult;
-import dev.rollcall.registry.port.KeyValue.Watch;
-import dev.rollcall.registry.port.KeyValueException;
-import dev.rollcall.registry.port.Pacing;
+import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Get;
+import dev.rollcall.registry.core.store.KeyValue.LeaseState;
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.store.KeyValue.Sample;
+import dev.rollcall.registry.core.store.KeyValue.TxnResult;
+import dev.rollcall.registry.core.store.KeyValue.Watch;
+import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.Pacing;
+import dev.rollcall.registry.core.store.mirror.Fingerprint.Expectation;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -139,7 +139,7 @@ public final class KeyMirror {
     private final Mode mode;
     private final EventLoop loop;
     private final KeyValue store;
-    private final Selection keys;
+    private final FollowedKeys keys;
     private final Listener listener;
     private final @Nullable Supplier<Load> loads;
     private final Pacing pacing;
@@ -182,7 +182,7 @@ public final class KeyMirror {
             Mode mode,
             EventLoop loop,
             KeyValue store,
-            Selection keys,
+            FollowedKeys keys,
             Listener listener,
             @Nullable Supplier<Load> loads) {
         this.mode = mode;
@@ -204,7 +204,7 @@ public final class KeyMirror {
      */
     public static KeyMirror ofRange(
             EventLoop loop, KeyValue store, String prefix, Listener listener, Supplier<Load> loads) {
-        return new KeyMirror(Mode.RANGE, loop, store, Selection.ofPrefix(prefix), listener, loads);
+        return new KeyMirror(Mode.RANGE, loop, store, FollowedKeys.ofPrefix(prefix), listener, loads);
     }
 
     /**
@@ -213,7 +213,7 @@ public final class KeyMirror {
      */
     public static KeyMirror ofPart(
             EventLoop loop, KeyValue store, String prefix, Listener listener, Supplier<Load> loads) {
-        return new KeyMirror(Mode.PART, loop, store, Selection.ofPrefix(prefix), listener, loads);
+        return new KeyMirror(Mode.PART, loop, store, FollowedKeys.ofPrefix(prefix), listener, loads);
     }
 
     /**
@@ -230,7 +230,7 @@ public final class KeyMirror {
             Listener listener,
             BiConsumer<Long, List<Change>> lists) {
         List<Op> gets = keys.stream().<Op>map(Get::new).toList();
-        return new KeyMirror(Mode.KEYS, loop, store, Selection.ofKeys(keys), listener, collecting(lists))
+        return new KeyMirror(Mode.KEYS, loop, store, FollowedKeys.ofKeys(keys), listener, collecting(lists))
                 .readWith(() -> store.txn(List.of(), gets, List.of()));
     }
 
@@ -249,7 +249,7 @@ public final class KeyMirror {
             Consumer<LeaseState> states,
             LongConsumer verify) {
         Supplier<Load> loads = collecting((revision, none) -> verify.accept(revision));
-        KeyMirror mirror = new KeyMirror(Mode.KEYS, loop, store, Selection.ofLease(leaseId), listener, loads);
+        KeyMirror mirror = new KeyMirror(Mode.KEYS, loop, store, FollowedKeys.ofLease(leaseId), listener, loads);
         mirror.lister = pages -> store.leaseState(leaseId).map(state -> {
             states.accept(state);
             return state.revision();
@@ -264,17 +264,17 @@ public final class KeyMirror {
      */
     public static KeyMirror ofChanges(
             EventLoop loop, KeyValue store, String prefix, Listener listener, long afterRevision) {
-        return ofChanges(loop, store, Selection.ofPrefix(prefix), listener, afterRevision);
+        return ofChanges(loop, store, FollowedKeys.ofPrefix(prefix), listener, afterRevision);
     }
 
     /** Like {@link #ofChanges}, for a single key. */
     public static KeyMirror ofKeyChanges(
             EventLoop loop, KeyValue store, String key, Listener listener, long afterRevision) {
-        return ofChanges(loop, store, Selection.ofKeys(List.of(key)), listener, afterRevision);
+        return ofChanges(loop, store, FollowedKeys.ofKeys(List.of(key)), listener, afterRevision);
     }
 
     private static KeyMirror ofChanges(
-            EventLoop loop, KeyValue store, Selection keys, Listener listener, long afterRevision) {
+            EventLoop loop, KeyValue store, FollowedKeys keys, Listener listener, long afterRevision) {
         KeyMirror mirror = new KeyMirror(Mode.CHANGES, loop, store, keys, listener, null);
         mirror.revision = afterRevision;
         mirror.fingerprint = new Fingerprint(1, afterRevision + 1);

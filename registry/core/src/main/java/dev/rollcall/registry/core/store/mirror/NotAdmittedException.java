@@ -1,4 +1,4 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
 /** The voter works, but this agent still waits in its queue. */
 public final class NotAdmittedException extends RuntimeException {

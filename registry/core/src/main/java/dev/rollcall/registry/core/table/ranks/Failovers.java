@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table.ranks;
+package dev.rollcall.registry.core.table.ranks;
 
+import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.table.corrections.CorrectedList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

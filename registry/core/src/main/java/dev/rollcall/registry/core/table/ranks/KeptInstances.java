@@ -1,9 +1,9 @@
-package dev.rollcall.registry.table.ranks;
+package dev.rollcall.registry.core.table.ranks;
 
+import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.corrections.CorrectedList;
 
 /** Applies {@code ServiceRules.protectBelow}: when too many checks fail at once, their cause is probably one that all instances share. */
 final class KeptInstances {

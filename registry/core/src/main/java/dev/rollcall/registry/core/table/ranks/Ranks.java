@@ -1,5 +1,6 @@
-package dev.rollcall.registry.table.ranks;
+package dev.rollcall.registry.core.table.ranks;
 
+import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Instance;
@@ -7,7 +8,6 @@ import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.corrections.CorrectedList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

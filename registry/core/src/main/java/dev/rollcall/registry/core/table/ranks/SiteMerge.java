@@ -1,10 +1,10 @@
-package dev.rollcall.registry.table.ranks;
+package dev.rollcall.registry.core.table.ranks;
 
+import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
-import dev.rollcall.registry.table.corrections.CorrectedList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.Set;
 
 /** What the classes that follow the store for one table have in common. */

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
 /** How current a list is, from the best state to the worst. */
 public enum Freshness {

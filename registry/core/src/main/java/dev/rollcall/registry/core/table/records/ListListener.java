@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
 import java.util.Map;
 import java.util.Set;

@@ -1,11 +1,11 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.records.RecordReader.InstanceName;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

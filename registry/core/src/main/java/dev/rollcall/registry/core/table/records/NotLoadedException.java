@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
 /** A list is not in memory, and the store has not delivered it. */
 public final class NotLoadedException extends RuntimeException {

@@ -1,7 +1,7 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
+import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.port.KeyValue.Change;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 

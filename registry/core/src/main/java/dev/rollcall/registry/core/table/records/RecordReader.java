@@ -1,11 +1,11 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceRules;
-import dev.rollcall.registry.port.KeyValue.Pair;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,6 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -10,7 +9,8 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.ServiceUsers;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.port.KeyValue.Pair;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedOutputStream;

@@ -1,9 +1,9 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.common.file.AtomicFile;
-import dev.rollcall.common.file.PrivateFiles;
-import dev.rollcall.common.store.EventLoop;
 import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.storage.files.AtomicFile;
+import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.common.store.EventLoop;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

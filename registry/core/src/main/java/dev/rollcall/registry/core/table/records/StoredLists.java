@@ -1,14 +1,14 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.port.KeyValue.Change;
-import dev.rollcall.registry.port.KeyValue.Pair;
-import dev.rollcall.registry.table.records.RecordReader.InstanceName;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;

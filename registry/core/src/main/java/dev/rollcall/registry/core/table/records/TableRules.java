@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.model.ServiceRules;

@@ -1,13 +1,13 @@
-package dev.rollcall.registry.mirror;
+package dev.rollcall.registry.core.store.mirror;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.ManualLoop;
-import dev.rollcall.registry.port.KeyValue.Change;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.ManualLoop;
+import dev.rollcall.registry.core.store.KeyValue.Change;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

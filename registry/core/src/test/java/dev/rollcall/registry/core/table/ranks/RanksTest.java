@@ -1,8 +1,9 @@
-package dev.rollcall.registry.table.ranks;
+package dev.rollcall.registry.core.table.ranks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
@@ -13,7 +14,6 @@ import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.corrections.CorrectedList;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;

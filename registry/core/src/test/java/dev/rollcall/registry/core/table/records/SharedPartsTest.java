@@ -1,4 +1,4 @@
-package dev.rollcall.registry.table.records;
+package dev.rollcall.registry.core.table.records;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.Spelling;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -55,11 +55,11 @@ final class AgentSettings {
      *
      * @throws ConfigException if a setting is a misspelt or misplaced definition
      */
-    static List<String> warnings(List<Field> settings) throws ConfigException {
-        for (Field setting : settings) {
+    static List<String> warnings(List<ConfigField> settings) throws ConfigException {
+        for (ConfigField setting : settings) {
             refuseDefinition(setting);
         }
-        Map<String, List<Field>> byAdvice = settings.stream()
+        Map<String, List<ConfigField>> byAdvice = settings.stream()
                 .filter(setting -> !(setting.key().equals("enablelocalscriptchecks") && setting.isSet()))
                 .collect(Collectors.groupingBy(AgentSettings::advice, LinkedHashMap::new, Collectors.toList()));
         List<String> warnings = new ArrayList<>();
@@ -73,7 +73,7 @@ final class AgentSettings {
         return warnings;
     }
 
-    private static String advice(Field setting) {
+    private static String advice(ConfigField setting) {
         for (Map.Entry<String, String> known : ADVICE.entrySet()) {
             if (List.of(JsonBody.normalized(known.getKey()).split(" ", -1)).contains(setting.key())) {
                 return known.getValue();
@@ -82,12 +82,12 @@ final class AgentSettings {
         return NO_ADVICE;
     }
 
-    private static void refuseDefinition(Field setting) throws ConfigException {
+    private static void refuseDefinition(ConfigField setting) throws ConfigException {
         if (setting.key().equals("name")) {
             throw setting.wrong("a definition has to be inside 'service' or 'check'");
         }
         // A definition is a block or a list. Consul's own setting check_update_interval is neither.
-        boolean nested = setting.value() instanceof Field.Block || setting.value() instanceof Field.Items;
+        boolean nested = setting.value() instanceof ConfigField.Block || setting.value() instanceof ConfigField.Items;
         String meant = nested ? Spelling.variantOf(setting.name(), DEFINITIONS) : null;
         if (meant != null) {
             throw setting.wrong("unknown key " + setting.shown() + ": did you mean '" + meant + "'?");

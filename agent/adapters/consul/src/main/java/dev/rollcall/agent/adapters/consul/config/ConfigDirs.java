@@ -1,8 +1,8 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
-import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.discovery.definition.ServiceFiles;
 import dev.rollcall.agent.discovery.definition.ServiceSource.Configured;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;

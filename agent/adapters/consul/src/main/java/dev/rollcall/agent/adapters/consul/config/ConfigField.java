@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,16 +11,16 @@ import java.util.List;
  *
  * @param value a string, a number, a boolean, a {@link Block} or {@link Items}
  */
-record Field(String name, Object value, Path file, int line) {
+record ConfigField(String name, Object value, Path file, int line) {
     /** Limit of nested blocks and lists, which are parsed recursively. */
     static final int MAX_DEPTH = 64;
 
     private static final int MAX_SHOWN = 64;
 
     /** An object. In HCL, a name can occur several times. */
-    record Block(List<Field> fields) {}
+    record Block(List<ConfigField> fields) {}
 
-    record Items(List<Field> items) {}
+    record Items(List<ConfigField> items) {}
 
     /** The name in a form that is the same for snake case and camel case. */
     String key() {
@@ -49,9 +49,9 @@ record Field(String name, Object value, Path file, int line) {
     }
 
     /** Returns this block, or the blocks of this list. Consul takes both forms for most fields. */
-    List<Field> blocks() throws ConfigException {
-        List<Field> blocks = value instanceof Items list ? list.items() : List.of(this);
-        for (Field block : blocks) {
+    List<ConfigField> blocks() throws ConfigException {
+        List<ConfigField> blocks = value instanceof Items list ? list.items() : List.of(this);
+        for (ConfigField block : blocks) {
             if (!(block.value() instanceof Block)) {
                 throw block.wrong(shown() + " has to be an object in braces");
             }
@@ -60,9 +60,9 @@ record Field(String name, Object value, Path file, int line) {
     }
 
     /** Returns the fields of all {@link #blocks}. */
-    List<Field> fields() throws ConfigException {
-        List<Field> fields = new ArrayList<>();
-        for (Field block : blocks()) {
+    List<ConfigField> fields() throws ConfigException {
+        List<ConfigField> fields = new ArrayList<>();
+        for (ConfigField block : blocks()) {
             fields.addAll(((Block) block.value()).fields());
         }
         return fields;
@@ -74,7 +74,8 @@ record Field(String name, Object value, Path file, int line) {
 
     List<String> texts() throws ConfigException {
         List<String> texts = new ArrayList<>();
-        for (Field item : as(Items.class, "a list of strings, such as [\"a\"]").items()) {
+        for (ConfigField item :
+                as(Items.class, "a list of strings, such as [\"a\"]").items()) {
             texts.add(item.as(String.class, "a list of strings in quotes"));
         }
         return texts;

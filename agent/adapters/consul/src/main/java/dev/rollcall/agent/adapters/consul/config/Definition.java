@@ -1,15 +1,15 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
-import dev.rollcall.agent.base.ConfigException;
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.agent.consul.Scopes;
-import dev.rollcall.agent.consul.http.CheckBody;
-import dev.rollcall.agent.consul.http.ServiceBody;
-import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.adapters.consul.Scopes;
+import dev.rollcall.agent.adapters.consul.http.CheckBody;
+import dev.rollcall.agent.adapters.consul.http.ServiceBody;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -82,14 +82,14 @@ record Definition(String agent) {
      */
     record Check(String serviceId, CheckDefinition definition) {}
 
-    ServiceDefinition service(Field block) throws ConfigException {
-        List<Field> others = new ArrayList<>();
+    ServiceDefinition service(ConfigField block) throws ConfigException {
+        List<ConfigField> others = new ArrayList<>();
         JsonObject body = read(block, SERVICE, others);
         String id = new JsonBody(body).firstText("id", "name");
-        List<Field> checks = new ArrayList<>();
+        List<ConfigField> checks = new ArrayList<>();
         JsonArray ports = new JsonArray();
-        List<Field> lastChecks = new ArrayList<>();
-        for (Field field : others) {
+        List<ConfigField> lastChecks = new ArrayList<>();
+        for (ConfigField field : others) {
             switch (field.key()) {
                 case "checks" -> checks.addAll(field.blocks());
                 // Unlike in a request, it counts after the list, which decides the default ids.
@@ -101,12 +101,12 @@ record Definition(String agent) {
                     body.put("weights", earlier.copy().mergeIn(read(field, WEIGHTS, List.of())));
                 }
                 case "taggedaddresses" -> {
-                    for (Field address : field.fields()) {
+                    for (ConfigField address : field.fields()) {
                         part(body, "taggedaddresses").put(address.name(), read(address, ADDRESS, List.of()));
                     }
                 }
                 case "ports" -> {
-                    for (Field port : field.blocks()) {
+                    for (ConfigField port : field.blocks()) {
                         ports.add(read(port, PORT, List.of()));
                     }
                 }
@@ -119,11 +119,11 @@ record Definition(String agent) {
     }
 
     /** Each check is converted by itself too, so that an error has its line. */
-    private static JsonArray checksOfService(List<Field> blocks, String serviceId) throws ConfigException {
-        List<Field> checks = blocks.stream().filter(Field::isSet).toList();
+    private static JsonArray checksOfService(List<ConfigField> blocks, String serviceId) throws ConfigException {
+        List<ConfigField> checks = blocks.stream().filter(ConfigField::isSet).toList();
         JsonArray bodies = new JsonArray();
         for (int number = 1; number <= checks.size(); number++) {
-            Field block = checks.get(number - 1);
+            ConfigField block = checks.get(number - 1);
             JsonObject body = checkBody(block);
             String defaultId = ServiceBody.checkId(serviceId, number, checks.size());
             bodies.add(body.put("checkid", parseCheck(block, body, defaultId).id()));
@@ -131,7 +131,7 @@ record Definition(String agent) {
         return bodies;
     }
 
-    Check check(Field block) throws ConfigException {
+    Check check(ConfigField block) throws ConfigException {
         JsonObject body = checkBody(block);
         String id = new JsonBody(body).firstText("checkid", "id", "name");
         if (id.isEmpty()) {
@@ -140,16 +140,17 @@ record Definition(String agent) {
         return new Check(body.getString("serviceid", ""), parseCheck(block, body, id));
     }
 
-    private static CheckDefinition parseCheck(Field block, JsonObject body, String defaultId) throws ConfigException {
+    private static CheckDefinition parseCheck(ConfigField block, JsonObject body, String defaultId)
+            throws ConfigException {
         return convert(block, () -> CheckBody.parse(new JsonBody(body), defaultId, ""));
     }
 
-    private static JsonObject checkBody(Field block) throws ConfigException {
-        List<Field> others = new ArrayList<>();
+    private static JsonObject checkBody(ConfigField block) throws ConfigException {
+        List<ConfigField> others = new ArrayList<>();
         JsonObject body = read(block, CHECK, others);
-        for (Field field : others) {
+        for (ConfigField field : others) {
             if (field.key().equals("header")) {
-                for (Field header : field.fields()) {
+                for (ConfigField header : field.fields()) {
                     part(body, "header").put(header.name(), new JsonArray(header.texts()));
                 }
             } else {
@@ -160,7 +161,7 @@ record Definition(String agent) {
     }
 
     /** Refuses a field that the agent cannot obey, unless it asks for nothing. */
-    static void refuseUnsupported(Field field) throws ConfigException {
+    static void refuseUnsupported(ConfigField field) throws ConfigException {
         String advice = switch (field.key()) {
             // As in a request, these change no result.
             case "token", "shell", "outputmaxsize" -> null;
@@ -179,9 +180,9 @@ record Definition(String agent) {
      *
      * @param others receives the other fields
      */
-    private static JsonObject read(Field block, Schema schema, List<Field> others) throws ConfigException {
+    private static JsonObject read(ConfigField block, Schema schema, List<ConfigField> others) throws ConfigException {
         JsonObject body = new JsonObject();
-        for (Field field : block.fields()) {
+        for (ConfigField field : block.fields()) {
             Type type = schema.types.get(field.key());
             if (type == null) {
                 String nearest = Spelling.nearest(field.name(), schema.names);
@@ -204,16 +205,16 @@ record Definition(String agent) {
         return body;
     }
 
-    private static String duration(Field field) throws ConfigException {
+    private static String duration(ConfigField field) throws ConfigException {
         if (field.value() instanceof String text && (text.isEmpty() || GoDuration.parse(text) != null)) {
             return text;
         }
         throw field.wrong(field.shown() + " has to be a number with a unit in quotes, such as \"10s\" or \"5m\"");
     }
 
-    static Map<String, String> textMap(Field field) throws ConfigException {
+    static Map<String, String> textMap(ConfigField field) throws ConfigException {
         Map<String, String> map = new LinkedHashMap<>();
-        for (Field entry : field.fields()) {
+        for (ConfigField entry : field.fields()) {
             map.put(entry.name(), entry.text());
         }
         return map;
@@ -226,7 +227,7 @@ record Definition(String agent) {
         return body.getJsonObject(name);
     }
 
-    static <T> T convert(Field block, Supplier<T> conversion) throws ConfigException {
+    static <T> T convert(ConfigField block, Supplier<T> conversion) throws ConfigException {
         try {
             return conversion.get();
         } catch (InvalidServiceException e) {

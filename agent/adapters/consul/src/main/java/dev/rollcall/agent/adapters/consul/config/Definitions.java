@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
-import dev.rollcall.agent.base.ConfigException;
 import dev.rollcall.agent.discovery.definition.ServiceSource.Configured;
-import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,9 +21,9 @@ final class Definitions {
     private final List<String> warnings;
     private final Definition definition;
     private final Map<String, ServiceDefinition> services = new LinkedHashMap<>();
-    private final Map<String, Field> serviceBlocks = new HashMap<>();
+    private final Map<String, ConfigField> serviceBlocks = new HashMap<>();
     private final Map<List<String>, Definition.Check> checks = new LinkedHashMap<>();
-    private final Map<List<String>, Field> checkBlocks = new LinkedHashMap<>();
+    private final Map<List<String>, ConfigField> checkBlocks = new LinkedHashMap<>();
     private final Map<String, String> nodeMeta = new LinkedHashMap<>();
     private NodeSettings node;
 
@@ -43,9 +43,9 @@ final class Definitions {
     void read(Path file, String text) throws ConfigException {
         // The parser of HCL takes JSON too.
         boolean json = file.toString().endsWith(".json") || text.stripLeading().startsWith("{");
-        List<Field> settings = new ArrayList<>();
-        List<Field> single = new ArrayList<>();
-        for (Field field : json ? JsonFile.parse(file, text) : HclFile.parse(file, text)) {
+        List<ConfigField> settings = new ArrayList<>();
+        List<ConfigField> single = new ArrayList<>();
+        for (ConfigField field : json ? JsonFile.parse(file, text) : HclFile.parse(file, text)) {
             switch (field.key()) {
                 case "services", "checks" -> add(field);
                 case "service", "check" -> single.add(field);
@@ -61,14 +61,14 @@ final class Definitions {
                 default -> settings.add(field);
             }
         }
-        for (Field field : single) {
+        for (ConfigField field : single) {
             add(field);
         }
         warnings.addAll(AgentSettings.warnings(settings));
     }
 
-    private void add(Field field) throws ConfigException {
-        for (Field block : field.blocks()) {
+    private void add(ConfigField field) throws ConfigException {
+        for (ConfigField block : field.blocks()) {
             if (field.key().startsWith("service")) {
                 ServiceDefinition service = definition.service(block);
                 String id = service.registeredId();
@@ -83,7 +83,7 @@ final class Definitions {
         }
     }
 
-    private void warnIfReplaced(@Nullable Field earlier, String id, Field block) {
+    private void warnIfReplaced(@Nullable ConfigField earlier, String id, ConfigField block) {
         if (earlier != null) {
             warnings.add(block.place() + ": this definition replaces the one in " + earlier.place()
                     + ", which has the same id '" + id + "'");
@@ -93,21 +93,21 @@ final class Definitions {
     /** Returns the definitions of all sources, with each check added to its service or to the node. */
     Configured combined() throws ConfigException {
         for (ServiceDefinition other : others.services()) {
-            Field block = other.id() == null ? null : serviceBlocks.get(other.registeredId());
+            ConfigField block = other.id() == null ? null : serviceBlocks.get(other.registeredId());
             if (block != null) {
                 throw block.wrong("--service or --services-file has the id '" + other.registeredId()
                         + "' too: remove one of them");
             }
         }
         Map<String, ServiceDefinition> all = new LinkedHashMap<>(services);
-        for (Map.Entry<List<String>, Field> each : checkBlocks.entrySet()) {
+        for (Map.Entry<List<String>, ConfigField> each : checkBlocks.entrySet()) {
             attach(Objects.requireNonNull(checks.get(each.getKey())), each.getValue(), all);
         }
         return new Configured(
                 Stream.concat(others.services().stream(), all.values().stream()).toList(), node);
     }
 
-    private void attach(Definition.Check check, Field block, Map<String, ServiceDefinition> all)
+    private void attach(Definition.Check check, ConfigField block, Map<String, ServiceDefinition> all)
             throws ConfigException {
         ServiceDefinition service = all.get(check.serviceId());
         if (service != null) {
@@ -125,7 +125,7 @@ final class Definitions {
     }
 
     /** As in Consul, the metadata of flags overrides that of files. */
-    private void changeNode(Field field, List<CheckDefinition> nodeChecks) throws ConfigException {
+    private void changeNode(ConfigField field, List<CheckDefinition> nodeChecks) throws ConfigException {
         Map<String, String> meta = new HashMap<>(nodeMeta);
         meta.putAll(others.node().meta());
         node = Definition.convert(field, () -> new NodeSettings(node.id(), meta, nodeChecks));

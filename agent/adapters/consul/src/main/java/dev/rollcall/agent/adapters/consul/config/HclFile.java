@@ -1,6 +1,6 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
-import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -34,17 +34,17 @@ final class HclFile {
     }
 
     /** @param text has line feeds as its line ends */
-    static List<Field> parse(Path file, String text) throws ConfigException {
+    static List<ConfigField> parse(Path file, String text) throws ConfigException {
         HclFile parser = new HclFile(file, text);
-        List<Field> fields = parser.fields(0);
+        List<ConfigField> fields = parser.fields(0);
         if (parser.hasMore()) {
             throw parser.wrong("this brace closes nothing");
         }
         return fields;
     }
 
-    private List<Field> fields(int depth) throws ConfigException {
-        List<Field> fields = new ArrayList<>();
+    private List<ConfigField> fields(int depth) throws ConfigException {
+        List<ConfigField> fields = new ArrayList<>();
         while (hasMore() && !text.startsWith("}", at)) {
             fields.add(field(depth, true));
             accept(",");
@@ -53,7 +53,7 @@ final class HclFile {
     }
 
     /** The labels of a block are nested blocks: {@code a "b" { }} is {@code a { b { } }}. */
-    private Field field(int depth, boolean mayAssign) throws ConfigException {
+    private ConfigField field(int depth, boolean mayAssign) throws ConfigException {
         int start = line;
         MatchResult word = match(NAME);
         if (word == null && !text.startsWith("\"", at)) {
@@ -62,7 +62,7 @@ final class HclFile {
         String name = word == null ? string() : word.group();
         boolean assigned = mayAssign && accept("=");
         if (assigned || (hasMore() && text.startsWith("{", at))) {
-            return new Field(name, value(name, depth), file, start);
+            return new ConfigField(name, value(name, depth), file, start);
         }
         boolean label = hasMore() && (text.startsWith("\"", at) || matcher(NAME).lookingAt());
         if (!label) {
@@ -70,7 +70,7 @@ final class HclFile {
             throw wrong("expected name = \"value\" or name { .. }");
         }
         requireDepth(depth);
-        return new Field(name, new Field.Block(List.of(field(depth + 1, false))), file, start);
+        return new ConfigField(name, new ConfigField.Block(List.of(field(depth + 1, false))), file, start);
     }
 
     private Object value(String name, int depth) throws ConfigException {
@@ -80,12 +80,12 @@ final class HclFile {
         }
         int start = line;
         if (accept("{")) {
-            List<Field> fields = fields(depth + 1);
+            List<ConfigField> fields = fields(depth + 1);
             if (!accept("}")) {
                 line = start;
                 throw wrong("this brace is not closed");
             }
-            return new Field.Block(fields);
+            return new ConfigField.Block(fields);
         }
         if (accept("[")) {
             return items(name, depth + 1);
@@ -97,21 +97,21 @@ final class HclFile {
         return heredoc == null ? literal() : heredoc(heredoc.group(2), "-".equals(heredoc.group(1)));
     }
 
-    private Field.Items items(String name, int depth) throws ConfigException {
-        List<Field> items = new ArrayList<>();
+    private ConfigField.Items items(String name, int depth) throws ConfigException {
+        List<ConfigField> items = new ArrayList<>();
         boolean separated = true;
         while (!accept("]")) {
             if (accept(",")) {
                 separated = true;
             } else if (separated) {
                 int start = line;
-                items.add(new Field(name, value(name, depth), file, start));
+                items.add(new ConfigField(name, value(name, depth), file, start));
                 separated = false;
             } else {
                 throw wrong("expected a comma, or the bracket that ends the list");
             }
         }
-        return new Field.Items(items);
+        return new ConfigField.Items(items);
     }
 
     private Object literal() throws ConfigException {
@@ -252,12 +252,12 @@ final class HclFile {
     }
 
     private void requireDepth(int depth) throws ConfigException {
-        if (depth > Field.MAX_DEPTH) {
-            throw wrong("more than " + Field.MAX_DEPTH + " nested blocks and lists");
+        if (depth > ConfigField.MAX_DEPTH) {
+            throw wrong("more than " + ConfigField.MAX_DEPTH + " nested blocks and lists");
         }
     }
 
     private ConfigException wrong(String what) {
-        return new ConfigException(Field.place(file, line) + ": " + what);
+        return new ConfigException(ConfigField.place(file, line) + ": " + what);
     }
 }

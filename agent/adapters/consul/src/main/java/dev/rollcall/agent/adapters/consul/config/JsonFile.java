@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
-import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -18,12 +18,13 @@ import java.util.Map;
 
 /** Parses a JSON file into fields with their lines. As in Consul, null is the same as a missing field. */
 record JsonFile(Path file, JsonParser parser) {
-    private static final StreamReadConstraints LIMITS =
-            StreamReadConstraints.builder().maxNestingDepth(Field.MAX_DEPTH).build();
+    private static final StreamReadConstraints LIMITS = StreamReadConstraints.builder()
+            .maxNestingDepth(ConfigField.MAX_DEPTH)
+            .build();
     private static final JsonFactory FACTORY =
             JsonFactory.builder().streamReadConstraints(LIMITS).build();
 
-    static List<Field> parse(Path file, String text) throws ConfigException {
+    static List<ConfigField> parse(Path file, String text) throws ConfigException {
         try (JsonParser parser = FACTORY.createParser(text)) {
             return new JsonFile(file, parser).root();
         } catch (IOException e) {
@@ -31,7 +32,7 @@ record JsonFile(Path file, JsonParser parser) {
         }
     }
 
-    private List<Field> root() throws ConfigException {
+    private List<ConfigField> root() throws ConfigException {
         try {
             JsonToken first = parser.nextToken();
             if (first == null) {
@@ -40,7 +41,7 @@ record JsonFile(Path file, JsonParser parser) {
             if (first != JsonToken.START_OBJECT) {
                 throw wrong("the file has to be an object, such as {\"service\": {..}}");
             }
-            List<Field> fields = block().fields();
+            List<ConfigField> fields = block().fields();
             if (parser.nextToken() != null) {
                 throw wrong("text follows the object: for several services, use {\"services\": [..]}");
             }
@@ -55,33 +56,33 @@ record JsonFile(Path file, JsonParser parser) {
         }
     }
 
-    private Field.Block block() throws IOException, ConfigException {
-        Map<String, Field> fields = new LinkedHashMap<>();
+    private ConfigField.Block block() throws IOException, ConfigException {
+        Map<String, ConfigField> fields = new LinkedHashMap<>();
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
             int line = parser.currentTokenLocation().getLineNr();
             if (parser.nextToken() != JsonToken.VALUE_NULL) {
-                Field field = new Field(name, value(name), file, line);
-                Field earlier = fields.put(name, field);
+                ConfigField field = new ConfigField(name, value(name), file, line);
+                ConfigField earlier = fields.put(name, field);
                 if (earlier != null && !earlier.value().equals(field.value())) {
                     throw field.repeated();
                 }
             }
         }
-        return new Field.Block(List.copyOf(fields.values()));
+        return new ConfigField.Block(List.copyOf(fields.values()));
     }
 
     private Object value(String name) throws IOException, ConfigException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> block();
             case START_ARRAY -> {
-                List<Field> items = new ArrayList<>();
+                List<ConfigField> items = new ArrayList<>();
                 while (parser.nextToken() != JsonToken.END_ARRAY) {
                     int line = parser.currentTokenLocation().getLineNr();
                     if (parser.currentToken() != JsonToken.VALUE_NULL) {
-                        items.add(new Field(name, value(name), file, line));
+                        items.add(new ConfigField(name, value(name), file, line));
                     }
                 }
-                yield new Field.Items(items);
+                yield new ConfigField.Items(items);
             }
             case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
             case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> parser.getNumberValue();
@@ -91,6 +92,7 @@ record JsonFile(Path file, JsonParser parser) {
 
     private ConfigException wrong(String what) {
         JsonLocation at = parser.currentLocation();
-        return new ConfigException(Field.place(file, at.getLineNr()) + ", column " + at.getColumnNr() + ": " + what);
+        return new ConfigException(
+                ConfigField.place(file, at.getLineNr()) + ", column " + at.getColumnNr() + ": " + what);
     }
 }

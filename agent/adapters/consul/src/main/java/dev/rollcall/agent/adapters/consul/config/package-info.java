@@ -1,5 +1,5 @@
 /** Reads the service and check definition files of Consul, in JSON and HCL. Loaded only with {@code --config-dir}. */
 @NullMarked
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.Future;

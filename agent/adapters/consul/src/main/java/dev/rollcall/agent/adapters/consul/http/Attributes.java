@@ -1,6 +1,6 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.common.registration.ConsulPorts;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulPorts;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceAttributes;
 import io.vertx.core.json.DecodeException;

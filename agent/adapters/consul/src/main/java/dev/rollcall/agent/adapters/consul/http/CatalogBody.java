@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
-import dev.rollcall.registry.agents.ExternalNode;
-import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.registry.core.agents.ExternalNode;
+import dev.rollcall.registry.core.register.ExternalService;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.consul.http.common.CommonParameters;
+import dev.rollcall.agent.adapters.consul.http.request.CommonParameters;
 import dev.rollcall.agent.discovery.catalog.Selection;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.agents.Nodes.Agent;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.agents.Nodes.Agent;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Collections;
 import java.util.Iterator;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.consul.http.query.Topic;
+import dev.rollcall.agent.adapters.consul.http.query.Topic;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
-import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.agents.NodeList;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.TableSubscription;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.ref.WeakReference;
@@ -45,8 +45,8 @@ final class CatalogViews {
     /** Returns the topic of all that a request may read. */
     Topic<CatalogView> topic(RoutingContext context) {
         return new Topic<>(() -> read(context), view -> view.version().index(), listener -> {
-            Subscription ofServices = catalog.subscribe(listener);
-            Subscription ofNodes = nodes == null ? () -> {} : nodes.subscribe(listener);
+            TableSubscription ofServices = catalog.subscribe(listener);
+            TableSubscription ofNodes = nodes == null ? () -> {} : nodes.subscribe(listener);
             return () -> {
                 ofServices.close();
                 ofNodes.close();

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.check.CheckView;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.checks.CheckView;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.Rank;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.consul.http.common.JsonBody;
-import dev.rollcall.agent.consul.http.common.PortNames;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
+import dev.rollcall.agent.adapters.consul.http.request.PortNames;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;

@@ -1,17 +1,17 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.consul.http.query.TableQueries;
+import dev.rollcall.agent.adapters.consul.http.query.TableQueries;
 import dev.rollcall.agent.discovery.access.Gate;
-import dev.rollcall.registry.external.ExternalServices;
-import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.register.ExternalService;
+import dev.rollcall.registry.core.register.external.ExternalServices;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.records.Freshness;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.api.http.request.Forwarding;
-import dev.rollcall.agent.consul.http.common.BlockingParameters;
-import dev.rollcall.agent.consul.http.common.CommonParameters;
-import dev.rollcall.agent.consul.http.query.TableQueries;
+import dev.rollcall.agent.adapters.consul.http.query.TableQueries;
+import dev.rollcall.agent.adapters.consul.http.request.BlockingParameters;
+import dev.rollcall.agent.adapters.consul.http.request.CommonParameters;
 import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.agent.transport.http.request.Forwarding;
+import dev.rollcall.registry.core.table.ClientUses;
+import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.ClientUses;
-import dev.rollcall.registry.table.Sites;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.ext.web.RoutingContext;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.agents.Nodes.Agent;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.agents.Nodes.Agent;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.platform.process.Version;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;

@@ -1,17 +1,17 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.api.http.Bodies;
-import dev.rollcall.agent.api.http.ListResponses;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.consul.http.common.ConsulResponse;
-import dev.rollcall.agent.consul.http.query.Schema;
-import dev.rollcall.agent.consul.http.query.TableQueries;
-import dev.rollcall.agent.consul.http.query.TableQueries.Elements;
+import dev.rollcall.agent.adapters.consul.http.query.Schema;
+import dev.rollcall.agent.adapters.consul.http.query.TableQueries;
+import dev.rollcall.agent.adapters.consul.http.query.TableQueries.Elements;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.PagedList;
+import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.json.Json;
 import io.vertx.ext.web.RoutingContext;

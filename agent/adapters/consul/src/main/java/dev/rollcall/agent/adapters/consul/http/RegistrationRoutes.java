@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.consul.http.common.JsonBody;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;

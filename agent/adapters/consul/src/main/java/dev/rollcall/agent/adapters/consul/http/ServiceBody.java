@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.agent.consul.http.common.JsonBody;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceDefinition;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
-import dev.rollcall.registry.agents.Nodes;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.StatusWeights;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;

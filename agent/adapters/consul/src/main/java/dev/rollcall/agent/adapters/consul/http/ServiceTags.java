@@ -1,8 +1,8 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import dev.rollcall.agent.discovery.catalog.Selection;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.Json;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SmallWeights;
 import dev.rollcall.registry.model.WarmUp;
-import dev.rollcall.registry.table.ServiceView;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.agent.consul.KeyState;
-import dev.rollcall.agent.consul.StoreKeys;
+import dev.rollcall.agent.adapters.consul.KeyState;
+import dev.rollcall.agent.adapters.consul.StoreKeys;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.TxnParts;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.PutRequest;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import com.google.protobuf.ByteString;
 import java.util.Locale;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.consul.KeyState;
+import dev.rollcall.agent.adapters.consul.KeyState;
 
 /** What an operation adds to the results of its transaction. */
 sealed interface Result {

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.RangeScan;
-import dev.rollcall.agent.consul.EntryList;
-import dev.rollcall.agent.consul.KeyOperations;
-import dev.rollcall.agent.consul.KeyState;
-import dev.rollcall.agent.consul.StoreKeys;
+import dev.rollcall.agent.adapters.consul.EntryList;
+import dev.rollcall.agent.adapters.consul.KeyOperations;
+import dev.rollcall.agent.adapters.consul.KeyState;
+import dev.rollcall.agent.adapters.consul.StoreKeys;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.RangeScan;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.consul.KeyState;
-import dev.rollcall.agent.consul.Session;
+import dev.rollcall.agent.adapters.consul.KeyState;
+import dev.rollcall.agent.adapters.consul.Session;
 import dev.rollcall.storage.api.TxnRequest;
 import java.util.Map;
 import java.util.Objects;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.client.TxnParts;
-import dev.rollcall.agent.consul.KeyOperations;
-import dev.rollcall.agent.consul.Sessions;
-import dev.rollcall.agent.consul.StoreKeys;
-import dev.rollcall.agent.consul.txn.Operation.Verb;
-import dev.rollcall.agent.consul.txn.Outcome.Failure;
-import dev.rollcall.registry.port.CompareAndRetry;
+import dev.rollcall.agent.adapters.consul.KeyOperations;
+import dev.rollcall.agent.adapters.consul.Sessions;
+import dev.rollcall.agent.adapters.consul.StoreKeys;
+import dev.rollcall.agent.adapters.consul.txn.Operation.Verb;
+import dev.rollcall.agent.adapters.consul.txn.Outcome.Failure;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.registry.core.store.CompareAndRetry;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.RequestOp;

@@ -1,5 +1,5 @@
 /** Consul's transactions of keys, each carried out as one transaction of the store. Knows nothing of HTTP. */
 @NullMarked
-package dev.rollcall.agent.consul.txn;
+package dev.rollcall.agent.adapters.consul.txn;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.config;
+package dev.rollcall.agent.adapters.consul.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.ConfigException;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -18,15 +18,15 @@ class HclFileTest {
         return show(HclFile.parse(FILE, text));
     }
 
-    private static String show(List<Field> fields) {
+    private static String show(List<ConfigField> fields) {
         return fields.stream().map(field -> field.name() + "=" + show(field)).collect(Collectors.joining(" "));
     }
 
-    private static String show(Field field) {
-        if (field.value() instanceof Field.Items list) {
+    private static String show(ConfigField field) {
+        if (field.value() instanceof ConfigField.Items list) {
             return list.items().stream().map(HclFileTest::show).toList().toString();
         }
-        return field.value() instanceof Field.Block block ? "{" + show(block.fields()) + "}" : "" + field.value();
+        return field.value() instanceof ConfigField.Block block ? "{" + show(block.fields()) + "}" : "" + field.value();
     }
 
     @Test

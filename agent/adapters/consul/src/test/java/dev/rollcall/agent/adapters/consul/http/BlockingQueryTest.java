@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.http.Http2RequestCount;
-import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.agent.transport.http.Http2RequestCount;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.agent.consul.http.common.JsonBody;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.local.NodeSettings;
+import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.register.NodeSettings;
+import dev.rollcall.registry.core.store.KeyValue.Delete;
+import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Put;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;

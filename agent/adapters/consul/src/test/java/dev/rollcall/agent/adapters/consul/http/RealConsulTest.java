@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.consul.http.ConsulFixture.Response;
+import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.agent.storeclient.Program;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.BindException;
@@ -147,7 +147,7 @@ class RealConsulTest {
 
     @Test
     void manualNamesEachAcceptedDifference() throws IOException {
-        String manual = Files.readString(Path.of("../../docs/reference/consul.md"));
+        String manual = Files.readString(Path.of("../../../docs/reference/consul.md"));
         Stream.concat(AVOIDED.stream(), CatalogClient.DIFFERENCES.stream())
                 .forEach(text -> assertTrue(manual.contains(text), text));
     }

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.consul.http.ConsulFixture.Response;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http;
+package dev.rollcall.agent.adapters.consul.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonObject;

@@ -1,6 +1,6 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
-import dev.rollcall.common.heap.HeapShares;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -1,8 +1,9 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.records.Freshness;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -19,7 +20,7 @@ public final class DnsResolver {
 
     private final DnsZone zone;
     private final Lookup lookup;
-    private final DnsCatalog catalog;
+    private final NameCatalog catalog;
     private final int ttlSeconds;
     /**
      * Rotation counters per question, indexed by hash. With a single counter, clients that alternate A and AAAA queries
@@ -29,7 +30,7 @@ public final class DnsResolver {
 
     private final BiFunction<String, String, Future<Lookup.Found>> services;
 
-    public DnsResolver(DnsZone zone, Lookup lookup, DnsCatalog catalog, int ttlSeconds) {
+    public DnsResolver(DnsZone zone, Lookup lookup, NameCatalog catalog, int ttlSeconds) {
         this.zone = zone;
         this.lookup = lookup;
         this.catalog = catalog;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;

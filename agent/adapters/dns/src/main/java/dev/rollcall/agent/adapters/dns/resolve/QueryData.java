@@ -1,9 +1,10 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.registry.core.table.Lookup.Found;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.Lookup.Found;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ import java.util.function.Function;
  * {@link Pending}, and is kept for the next attempt.
  */
 final class QueryData {
-    /** The service of {@link DnsCatalog#servers}. */
+    /** The service of {@link NameCatalog#servers}. */
     static final String SERVERS = "consul";
 
     /** The serial number of the zone. */
@@ -25,7 +26,7 @@ final class QueryData {
 
     private final BiFunction<String, String, Future<Found>> lookup;
     private final SiteDirectory sites;
-    private final DnsCatalog catalog;
+    private final NameCatalog catalog;
     private Map<String, Future<?>> awaited = Map.of();
     private String site = "";
 
@@ -40,7 +41,7 @@ final class QueryData {
     }
 
     /** @param lookup takes a site and a service */
-    QueryData(BiFunction<String, String, Future<Found>> lookup, SiteDirectory sites, DnsCatalog catalog, long serial) {
+    QueryData(BiFunction<String, String, Future<Found>> lookup, SiteDirectory sites, NameCatalog catalog, long serial) {
         this.sites = sites;
         this.lookup = lookup;
         this.catalog = catalog;

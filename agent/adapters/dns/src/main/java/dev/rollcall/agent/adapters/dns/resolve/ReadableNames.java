@@ -1,5 +1,6 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
 import dev.rollcall.registry.model.Instance;
 import io.vertx.core.Future;
 import java.util.List;
@@ -7,7 +8,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** The part of a catalog whose services pass a test. */
-record ReadableNames(DnsCatalog all, Function<String, Future<Boolean>> readable) implements DnsCatalog {
+record ReadableNames(NameCatalog all, Function<String, Future<Boolean>> readable) implements NameCatalog {
     @Override
     public Future<List<Instance>> at(String address) {
         return all.at(address)

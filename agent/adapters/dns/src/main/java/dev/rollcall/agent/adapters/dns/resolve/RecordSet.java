@@ -1,4 +1,4 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import java.util.List;
 import java.util.function.LongToIntFunction;

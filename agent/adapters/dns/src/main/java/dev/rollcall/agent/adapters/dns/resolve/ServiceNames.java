@@ -1,10 +1,10 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.ServiceView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,10 +1,10 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.ServiceView;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import java.lang.ref.SoftReference;
 import java.util.List;
 import java.util.Map;

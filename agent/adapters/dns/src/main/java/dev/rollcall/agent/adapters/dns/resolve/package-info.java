@@ -1,5 +1,5 @@
 /** DNS responses built from the endpoint table, and the DNS wire format. */
 @NullMarked
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import org.jspecify.annotations.NullMarked;

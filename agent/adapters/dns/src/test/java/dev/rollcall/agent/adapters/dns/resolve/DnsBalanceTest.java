@@ -1,18 +1,20 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import static io.netty.handler.codec.dns.DnsRecordType.A;
 import static io.netty.handler.codec.dns.DnsRecordType.AAAA;
 import static io.netty.handler.codec.dns.DnsRecordType.SRV;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.agent.discovery.catalog.names.TableNames;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -139,7 +141,7 @@ class DnsBalanceTest {
 
     private DnsAnswer answer(DnsZone zone, String name, DnsRecordType type, int rotation) {
         Lookup.Found web = new Lookup.Found(ServiceView.of("web", 1, instances), new Lookup.Version(0, 0, 0), false);
-        DnsCatalog unused = new TableNames(() -> {
+        NameCatalog unused = new TableNames(() -> {
             throw new AssertionError("names of a service need no catalog");
         });
         QueryData data =

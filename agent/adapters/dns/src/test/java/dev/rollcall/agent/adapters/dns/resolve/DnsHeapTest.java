@@ -1,9 +1,9 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.RetainedHeap;
+import dev.rollcall.client.fixture.RetainedHeap;
+import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Status;
 import io.netty.handler.codec.dns.DnsRecordType;

@@ -1,4 +1,4 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.Tables;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -18,7 +20,6 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusWeights;
-import dev.rollcall.registry.table.EndpointTable;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -442,7 +443,7 @@ class DnsZoneTest {
         return new QueryData(
                 (site, service) -> table.site(site).find(service),
                 table.directory(),
-                DnsCatalog.of(table.all()),
+                NameCatalog.of(table.all()),
                 table.all().snapshot().index());
     }
 
@@ -450,7 +451,7 @@ class DnsZoneTest {
     void waitsForAListThatIsNotInMemory() {
         Promise<List<Instance>> list = Promise.promise();
         AtomicInteger requests = new AtomicInteger();
-        DnsCatalog remote = new DnsCatalog() {
+        NameCatalog remote = new NameCatalog() {
             @Override
             public Future<List<Instance>> at(String address) {
                 requests.incrementAndGet();
@@ -597,6 +598,6 @@ class DnsZoneTest {
     }
 
     private static DnsResolver resolver(DnsZone names, EndpointTable lists, int ttlSeconds) {
-        return new DnsResolver(names, lists, DnsCatalog.of(lists.all()), ttlSeconds);
+        return new DnsResolver(names, lists, NameCatalog.of(lists.all()), ttlSeconds);
     }
 }

@@ -1,13 +1,15 @@
-package dev.rollcall.registry.dns;
+package dev.rollcall.agent.adapters.dns.resolve;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.agent.discovery.catalog.names.TableNames;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
@@ -48,7 +50,7 @@ class ServiceNamesCacheTest {
 
     private ServiceNames query(ServiceView view, long serial) {
         Lookup.Found found = new Lookup.Found(view, new Lookup.Version(0, serial, serial), false);
-        DnsCatalog catalog = new TableNames(() -> {
+        NameCatalog catalog = new TableNames(() -> {
             throw new AssertionError("names of a service need no catalog");
         });
         QueryData data = new QueryData(

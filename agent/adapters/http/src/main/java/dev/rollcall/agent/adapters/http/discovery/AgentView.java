@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;

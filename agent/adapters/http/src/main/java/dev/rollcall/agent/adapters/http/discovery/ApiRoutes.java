@@ -1,14 +1,14 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
-import dev.rollcall.agent.api.http.CrossOriginFilter;
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.api.http.RequestFailures;
-import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.CrossOriginFilter;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.RequestFailures;
+import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;

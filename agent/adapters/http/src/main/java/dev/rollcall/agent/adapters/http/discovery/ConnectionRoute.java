@@ -1,12 +1,12 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.ClientDisconnect;
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.registration.Registrar;
+import dev.rollcall.agent.transport.http.ClientDisconnect;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,18 +1,6 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.Bodies;
-import dev.rollcall.agent.api.http.ListResponses;
-import dev.rollcall.agent.api.http.LookupShortcut;
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.api.http.RequestFailures;
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.api.http.body.BodyMemory;
-import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.body.SharedLists;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.api.http.request.VoterClient;
+import dev.rollcall.agent.adapters.http.discovery.EventEncoder.Quality;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.CachedLookups;
@@ -23,20 +11,32 @@ import dev.rollcall.agent.discovery.catalog.PagedList;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.agent.discovery.catalog.TextSearch;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.check.ProbeProblems;
-import dev.rollcall.registry.local.Handover;
-import dev.rollcall.registry.local.LocalInstances;
-import dev.rollcall.registry.local.SiteGuard;
+import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.agent.transport.http.LookupShortcut;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.RequestFailures;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.agent.transport.http.body.BodyMemory;
+import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.body.SharedLists;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.checks.ProbeProblems;
+import dev.rollcall.registry.core.register.Handover;
+import dev.rollcall.registry.core.register.LocalInstances;
+import dev.rollcall.registry.core.register.SiteGuard;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.core.table.Suspects;
+import dev.rollcall.registry.core.table.TableStatus;
+import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.ServiceView;
-import dev.rollcall.registry.table.Suspects;
-import dev.rollcall.registry.table.TableStatus;
-import dev.rollcall.registry.table.Targets;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
@@ -276,7 +276,7 @@ public final class DiscoveryRoutes {
             BooleanSupplier incomplete) {
         admitStream(context);
         Supplier<Quality> quality = () -> Quality.of(lookup, lookup, incomplete.getAsBoolean());
-        EventStream<Selection> stream = stream(context, listEvents, quality);
+        EventResponse<Selection> stream = stream(context, listEvents, quality);
         stream.open("services", listener -> {
             LatestSelection readable = new LatestSelection(context, source, all -> listener.accept(all, false));
             ReadScope.of(ApiRequest.of(context)).recheck(readable::update, stream::reset);
@@ -458,7 +458,7 @@ public final class DiscoveryRoutes {
         };
         boolean namesSite = candidates.stream().anyMatch(one -> !one.site().isEmpty());
         var encoder = serviceEvents.computeIfAbsent(new EventForm(all, request.standby(), namesSite), this::newEncoder);
-        EventStream<ServiceView> stream = stream(context, encoder, quality);
+        EventResponse<ServiceView> stream = stream(context, encoder, quality);
         try {
             stream.open(
                     candidates.get(0).service(),
@@ -557,8 +557,8 @@ public final class DiscoveryRoutes {
         }
     }
 
-    private <T> EventStream<T> stream(RoutingContext context, EventEncoder<T> encoder, Supplier<Quality> quality) {
-        return new EventStream<>(context, quality, encoder, limits.heartbeatMs(), streams::decrementAndGet);
+    private <T> EventResponse<T> stream(RoutingContext context, EventEncoder<T> encoder, Supplier<Quality> quality) {
+        return new EventResponse<>(context, quality, encoder, limits.heartbeatMs(), streams::decrementAndGet);
     }
 
     private void resolve(RoutingContext context) {

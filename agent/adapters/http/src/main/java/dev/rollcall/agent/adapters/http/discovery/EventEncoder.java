@@ -1,8 +1,8 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.common.heap.HeapShares;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.records.Freshness;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.buffer.Buffer;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the events of all {@link EventStream}s that request the same content. After a change all its streams send the
+ * Encodes the events of all {@link EventResponse}s that request the same content. After a change all its streams send the
  * same event, so the last one is kept. Any thread.
  *
  * @param <T> an immutable state; the same object while nothing changes

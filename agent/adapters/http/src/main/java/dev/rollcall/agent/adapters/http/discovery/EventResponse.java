@@ -1,11 +1,11 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.ClientDisconnect;
-import dev.rollcall.agent.api.http.body.PacedResponse;
-import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.adapters.http.discovery.EventEncoder.Quality;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.http.discovery.EventEncoder.Quality;
-import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.agent.transport.http.ClientDisconnect;
+import dev.rollcall.agent.transport.http.body.PacedResponse;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.TableSubscription;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.ref.SoftReference;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * response queue is limited to 16 messages, not by size, which could be many megabytes per stalled client. The table may have
  * dropped the instances of a list that is in flight, so the stream is also closed when the heap is full.
  */
-final class EventStream<T> {
+final class EventResponse<T> {
     private static final int MAX_STALLED_HEARTBEATS = 4;
     private static final Buffer HEARTBEAT = Buffer.buffer(":\n\n");
 
@@ -44,7 +44,7 @@ final class EventStream<T> {
     /** The rest of the event that is being sent; null between events. */
     private @Nullable SoftReference<Iterator<Buffer>> rest;
 
-    private Subscription subscription = () -> {};
+    private TableSubscription subscription = () -> {};
     private long heartbeat = -1;
     private int stalledHeartbeats;
     private boolean writing;
@@ -54,7 +54,7 @@ final class EventStream<T> {
      * @param currentQuality returns that of the latest state
      * @param onEnd runs once, when the stream has ended
      */
-    EventStream(
+    EventResponse(
             RoutingContext context,
             Supplier<Quality> currentQuality,
             EventEncoder<T> encoder,
@@ -74,7 +74,7 @@ final class EventStream<T> {
      * @param title what the stream contains
      * @param subscribe subscribes a listener for states, and whether they were loaded again
      */
-    void open(String title, Function<BiConsumer<T, Boolean>, Subscription> subscribe) {
+    void open(String title, Function<BiConsumer<T, Boolean>, TableSubscription> subscribe) {
         // A refusal needs an untouched response. The first state arrives in a later task.
         subscription = subscribe.apply(this::offer);
         DiscoveryRoutes.uncached(context, "text/event-stream").setChunked(true);

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.ListResponses;
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.ZoneForecast;
 import dev.rollcall.agent.discovery.catalog.ZoneLoss;
-import dev.rollcall.registry.table.Sites;
-import dev.rollcall.registry.table.TableStatus;
+import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.Sites;
+import dev.rollcall.registry.core.table.TableStatus;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;

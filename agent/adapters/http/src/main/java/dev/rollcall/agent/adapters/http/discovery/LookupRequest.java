@@ -1,6 +1,6 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.Parameters;
+import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.registry.model.Target;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;

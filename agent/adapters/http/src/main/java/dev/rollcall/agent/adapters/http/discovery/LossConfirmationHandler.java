@@ -1,11 +1,11 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.client.EtcdClient;
 import dev.rollcall.agent.discovery.access.Permit;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.Suspects;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.table.Suspects;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;

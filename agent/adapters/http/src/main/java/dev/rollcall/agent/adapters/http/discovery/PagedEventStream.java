@@ -1,13 +1,13 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.ClientDisconnect;
-import dev.rollcall.agent.api.http.PartStream;
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.PagedList;
 import dev.rollcall.agent.discovery.catalog.Selection;
-import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.agent.transport.http.ClientDisconnect;
+import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.TableSubscription;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -39,7 +39,7 @@ final class PagedEventStream implements PartStream.Source {
     static Future<Void> open(RoutingContext context, Catalog catalog, long heartbeatMs) {
         DiscoveryRoutes.uncached(context, "text/event-stream");
         PagedEventStream events = new PagedEventStream(context, catalog, heartbeatMs);
-        Subscription subscription = catalog.subscribe(events::wake);
+        TableSubscription subscription = catalog.subscribe(events::wake);
         ClientDisconnect.handle(context.response(), events::wake);
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
         scope.recheck(scope::coversAll, () -> {

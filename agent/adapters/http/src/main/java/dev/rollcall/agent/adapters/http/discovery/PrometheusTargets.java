@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import dev.rollcall.registry.model.Instance;
 import io.vertx.core.json.JsonArray;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.ListResponses;
 import dev.rollcall.agent.discovery.catalog.PagedList;
 import dev.rollcall.agent.discovery.catalog.Selection;
-import dev.rollcall.registry.local.LocalService;
+import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.registry.core.register.LocalService;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.InstancePages;
 import dev.rollcall.registry.model.ServiceRules;
-import dev.rollcall.registry.table.InstancePages;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.util.List;

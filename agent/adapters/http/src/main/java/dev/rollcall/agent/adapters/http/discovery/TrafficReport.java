@@ -1,5 +1,6 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Instance;
@@ -8,7 +9,6 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;

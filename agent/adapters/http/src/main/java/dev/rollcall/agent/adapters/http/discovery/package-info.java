@@ -1,5 +1,5 @@
 /** Discovery API over HTTP: lookups, event streams, draining, and DNS lookups with JSON responses. */
 @NullMarked
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import org.jspecify.annotations.NullMarked;

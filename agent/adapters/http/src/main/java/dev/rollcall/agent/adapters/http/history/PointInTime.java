@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.history;
+package dev.rollcall.agent.adapters.http.history;
 
 import java.time.DateTimeException;
 import java.time.Duration;

@@ -1,5 +1,5 @@
 /** The history of instances over HTTP. */
 @NullMarked
-package dev.rollcall.agent.http.history;
+package dev.rollcall.agent.adapters.http.history;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.http.instances;
+package dev.rollcall.agent.adapters.http.instances;
 
+import dev.rollcall.agent.adapters.http.discovery.RequestBody;
 import dev.rollcall.agent.discovery.definition.ServiceConfig;
-import dev.rollcall.agent.http.discovery.RequestBody;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.register.ExternalService;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;

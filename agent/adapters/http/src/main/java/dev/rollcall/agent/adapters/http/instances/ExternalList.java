@@ -1,14 +1,14 @@
-package dev.rollcall.agent.http.instances;
+package dev.rollcall.agent.adapters.http.instances;
 
-import dev.rollcall.agent.api.http.PartStream;
-import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.adapters.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.external.ExternalServices;
-import dev.rollcall.registry.external.ExternalServices.Entry;
-import dev.rollcall.registry.local.ExternalService;
+import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.register.ExternalService;
+import dev.rollcall.registry.core.register.external.ExternalServices;
+import dev.rollcall.registry.core.register.external.ExternalServices.Entry;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.ext.web.RoutingContext;

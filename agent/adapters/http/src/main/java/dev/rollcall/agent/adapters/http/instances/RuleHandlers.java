@@ -1,18 +1,18 @@
-package dev.rollcall.agent.http.instances;
+package dev.rollcall.agent.adapters.http.instances;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
+import dev.rollcall.agent.adapters.http.discovery.DiscoveryRoutes;
+import dev.rollcall.agent.adapters.http.discovery.RequestBody;
+import dev.rollcall.agent.adapters.http.discovery.TrafficReport;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.registration.Rules;
-import dev.rollcall.agent.http.discovery.DiscoveryRoutes;
-import dev.rollcall.agent.http.discovery.RequestBody;
-import dev.rollcall.agent.http.discovery.TrafficReport;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Split;
-import dev.rollcall.registry.table.ServiceView;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;

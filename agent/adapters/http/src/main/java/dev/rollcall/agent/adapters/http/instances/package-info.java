@@ -1,5 +1,5 @@
 /** Routes that register and change instances, and set the rules of their services. */
 @NullMarked
-package dev.rollcall.agent.http.instances;
+package dev.rollcall.agent.adapters.http.instances;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,9 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.common.platform.Platform;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.platform.runtime.Platform;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;

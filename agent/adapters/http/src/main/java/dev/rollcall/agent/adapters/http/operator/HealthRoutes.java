@@ -1,9 +1,11 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Gauge;
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Gauge;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;

@@ -1,9 +1,10 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberListResponse;
 import dev.rollcall.storage.api.StatusResponse;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.api.http.metrics;
+package dev.rollcall.agent.adapters.http.operator;
 
-import dev.rollcall.common.store.VertxEventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

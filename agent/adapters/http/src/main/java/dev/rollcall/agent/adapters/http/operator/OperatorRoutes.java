@@ -1,8 +1,14 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
-import dev.rollcall.agent.api.http.metrics.MetricsPage;
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.base.metrics.Metrics;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.HostHeaderFilter;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.RequestFailures;
+import dev.rollcall.agent.transport.http.StoreErrors;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.process.Version;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;

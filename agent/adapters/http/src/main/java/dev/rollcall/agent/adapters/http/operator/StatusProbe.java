@@ -1,4 +1,4 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
 import io.vertx.core.Future;
 

@@ -1,5 +1,5 @@
-/** The Prometheus endpoint. */
+/** The routes for operators: health, metrics, members and diagnostics. */
 @NullMarked
-package dev.rollcall.agent.api.http.metrics;
+package dev.rollcall.agent.adapters.http.operator;
 
 import org.jspecify.annotations.NullMarked;

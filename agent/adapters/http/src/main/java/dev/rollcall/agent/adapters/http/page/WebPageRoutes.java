@@ -1,10 +1,10 @@
-package dev.rollcall.agent.http.page;
+package dev.rollcall.agent.adapters.http.page;
 
-import dev.rollcall.agent.api.http.AllowedMethods;
-import dev.rollcall.agent.api.http.Bodies;
-import dev.rollcall.agent.api.http.Problem;
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.common.text.Sha256;
+import dev.rollcall.agent.transport.http.AllowedMethods;
+import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.registry.platform.process.Version;
+import dev.rollcall.storage.files.Sha256;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -96,7 +96,8 @@ public record WebPageRoutes(boolean writes) {
 
     /** Returns a file, or null if it does not exist. */
     private @Nullable Buffer read(String name) throws IOException {
-        try (InputStream file = WebPageRoutes.class.getResourceAsStream("/dev/rollcall/agent/http/ui/" + name)) {
+        try (InputStream file =
+                WebPageRoutes.class.getResourceAsStream("/dev/rollcall/agent/adapters/http/ui/" + name)) {
             if (file == null) {
                 return null;
             }

@@ -1,5 +1,5 @@
 /** The web page. */
 @NullMarked
-package dev.rollcall.agent.http.page;
+package dev.rollcall.agent.adapters.http.page;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.api.http.Http2RequestCount;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.http.Http2RequestCount;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -1,40 +1,40 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.api.http.request.VoterClient;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.base.net.HostResolver;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
+import dev.rollcall.agent.adapters.dns.JsonLookup;
+import dev.rollcall.agent.adapters.dns.resolve.DnsBalance;
+import dev.rollcall.agent.adapters.dns.resolve.DnsResolver;
+import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
+import dev.rollcall.agent.adapters.http.discovery.DiscoveryRoutes.Limits;
 import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.discovery.registration.Registrar;
-import dev.rollcall.agent.dns.JsonLookup;
-import dev.rollcall.agent.grpc.ServerTransport;
-import dev.rollcall.agent.http.discovery.DiscoveryRoutes.Limits;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.Registry;
-import dev.rollcall.registry.check.Probes;
-import dev.rollcall.registry.dns.DnsBalance;
-import dev.rollcall.registry.dns.DnsCatalog;
-import dev.rollcall.registry.dns.DnsResolver;
-import dev.rollcall.registry.dns.DnsZone;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.JvmHosts;
-import dev.rollcall.registry.fixture.Tables;
-import dev.rollcall.registry.heartbeat.HeartbeatInstances;
-import dev.rollcall.registry.local.InstanceRequests;
-import dev.rollcall.registry.local.LocalServicesOptions;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.server.ServerTransport;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.Registry;
+import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.fixture.JvmHosts;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.register.InstanceRequests;
+import dev.rollcall.registry.core.register.LocalServicesOptions;
+import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.store.KeyValue.Delete;
+import dev.rollcall.registry.core.store.KeyValue.Op;
+import dev.rollcall.registry.core.store.KeyValue.Put;
+import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue.Delete;
-import dev.rollcall.registry.port.KeyValue.Op;
-import dev.rollcall.registry.port.KeyValue.Put;
-import dev.rollcall.registry.table.Protection;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdException;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -119,7 +119,7 @@ final class DiscoveryFixture implements AutoCloseable {
         DnsResolver dns = new DnsResolver(
                 new DnsZone(DnsZone.DEFAULT_DOMAIN, DnsBalance.ROUND_ROBIN),
                 registry.table(),
-                DnsCatalog.of(registry.table().all()),
+                NameCatalog.of(registry.table().all()),
                 0);
         routes = new DiscoveryRoutes(
                 new DiscoveryRoutes.Views(

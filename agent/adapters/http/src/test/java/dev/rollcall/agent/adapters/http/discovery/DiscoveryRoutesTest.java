@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.http.discovery.DiscoveryFixture.Response;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.http.discovery.DiscoveryFixture.Response;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.http.Http2RequestCount;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.http.Http2RequestCount;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.Http2Settings;

@@ -1,20 +1,20 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.rpc.MemoryBackend;
+import dev.rollcall.agent.adapters.http.history.HistoryRoutes;
 import dev.rollcall.agent.discovery.access.TestGate;
-import dev.rollcall.agent.http.history.HistoryRoutes;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.fixture.Records;
-import dev.rollcall.registry.fixture.Tables;
-import dev.rollcall.registry.history.History;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
+import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.history.History;
+import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.json.JsonArray;

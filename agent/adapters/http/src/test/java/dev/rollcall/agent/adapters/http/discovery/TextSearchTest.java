@@ -1,4 +1,4 @@
-package dev.rollcall.agent.http.discovery;
+package dev.rollcall.agent.adapters.http.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

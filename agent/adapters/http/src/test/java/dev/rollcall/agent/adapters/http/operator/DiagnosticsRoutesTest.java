@@ -1,11 +1,12 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.http.RouteTestServer;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;

@@ -1,22 +1,22 @@
-package dev.rollcall.agent.api.http.metrics;
+package dev.rollcall.agent.adapters.http.operator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.rpc.GrpcMetrics;
-import dev.rollcall.agent.api.rpc.GrpcMetrics.CallMeter;
-import dev.rollcall.agent.base.metrics.Counter;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.member.EtcdMetrics;
-import dev.rollcall.agent.member.IdleMemberInfo;
-import dev.rollcall.agent.member.api.RequestTimes;
-import dev.rollcall.agent.member.metrics.MemberEvents;
-import dev.rollcall.agent.member.metrics.RequestDurations;
-import dev.rollcall.agent.member.peer.PeerTraffic;
+import dev.rollcall.agent.store.EtcdMetrics;
+import dev.rollcall.agent.store.IdleMemberInfo;
+import dev.rollcall.agent.store.etcd.grpc.GrpcMetrics;
+import dev.rollcall.agent.store.etcd.grpc.GrpcMetrics.CallMeter;
+import dev.rollcall.agent.store.metrics.MemberEvents;
+import dev.rollcall.agent.store.metrics.RequestDurations;
+import dev.rollcall.agent.store.peer.PeerTraffic;
+import dev.rollcall.agent.store.port.RequestTimes;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
+import dev.rollcall.registry.platform.metrics.Counter;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.List;

@@ -1,12 +1,13 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.http.RouteTestServer;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.process.Version;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Member;

@@ -1,25 +1,25 @@
-package dev.rollcall.agent.api.http;
+package dev.rollcall.agent.adapters.http.operator;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.http.gateway.GatewayRoutes;
-import dev.rollcall.agent.api.rpc.ApiFixture;
-import dev.rollcall.agent.api.rpc.MemoryBackend;
-import dev.rollcall.agent.api.rpc.MemoryStore;
-import dev.rollcall.agent.api.rpc.ServerFixture;
-import dev.rollcall.agent.base.metrics.Metrics;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.grpc.ClientConnections;
-import dev.rollcall.agent.grpc.ClientMemoryLimiter;
-import dev.rollcall.agent.grpc.ConnectionLimits;
-import dev.rollcall.agent.grpc.GrpcServer;
-import dev.rollcall.agent.grpc.ReadinessGate;
+import dev.rollcall.agent.store.etcd.grpc.ApiFixture;
+import dev.rollcall.agent.store.etcd.json.GatewayRoutes;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.MemoryStore;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ClientConnections;
+import dev.rollcall.agent.transport.server.ClientMemoryLimiter;
+import dev.rollcall.agent.transport.server.ConnectionLimits;
+import dev.rollcall.agent.transport.server.GrpcServer;
+import dev.rollcall.agent.transport.server.ReadinessGate;
+import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import io.vertx.core.Future;
@@ -99,7 +99,7 @@ class StartupHandlerTest {
 
     @Test
     void clientsRetryWritesOnAnotherMember() {
-        Endpoint starting = ServerFixture.endpoint(port);
+        StoreEndpoint starting = ServerFixture.endpoint(port);
         EtcdException error = server.error(() -> put(upstream(starting)));
         assertEquals(UNAVAILABLE, error.code());
         MemoryBackend other = new MemoryBackend(new MemoryStore());
@@ -110,7 +110,7 @@ class StartupHandlerTest {
         assertEquals(8, other.executions(EtcdMethod.PUT));
     }
 
-    private Upstream upstream(Endpoint... endpoints) {
+    private Upstream upstream(StoreEndpoint... endpoints) {
         Upstream upstream = new Upstream(server.vertx(), List.of(endpoints), ClientOptions.DEFAULT, new Random(1));
         server.closeLater(upstream::close);
         return upstream;

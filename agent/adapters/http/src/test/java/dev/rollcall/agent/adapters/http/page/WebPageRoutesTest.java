@@ -1,10 +1,10 @@
-package dev.rollcall.agent.http.page;
+package dev.rollcall.agent.adapters.http.page;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.api.http.RouteTestServer;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.transport.http.RouteTestServer;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Vertx;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;

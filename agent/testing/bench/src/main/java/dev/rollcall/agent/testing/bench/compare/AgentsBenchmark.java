@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 /**
  * Measures what many client agents cost the voters, and how soon they learn of changes: during their start, at rest, after all
  * voters were killed, and while each instance is replaced. The agents run in one process, the class {@code AgentFleet} of {@code
- * agent/fleet}.
+ * agent/testing/bench}.
  */
 @Command(
         name = "agents",

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.bench.load.KeyedRequests;
-import dev.rollcall.agent.bench.load.Load;
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
-import dev.rollcall.agent.bench.load.ProgressBar;
-import dev.rollcall.agent.bench.load.ProgressListener;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.testing.bench.load.ConnectionPool;
+import dev.rollcall.agent.testing.bench.load.KeyedRequests;
+import dev.rollcall.agent.testing.bench.load.Load;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.LoadResult;
+import dev.rollcall.agent.testing.bench.load.ProgressBar;
+import dev.rollcall.agent.testing.bench.load.ProgressListener;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;

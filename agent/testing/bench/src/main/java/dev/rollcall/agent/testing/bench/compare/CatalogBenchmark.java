@@ -1,9 +1,9 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.bench.compare.Datacenter.Agent;
 import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.http.HttpCall;
+import dev.rollcall.agent.testing.bench.compare.Datacenter.Agent;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.registry.model.Instance;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.bench.load.ConnectionPool;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.testing.bench.load.Calls;
+import dev.rollcall.agent.testing.bench.load.ConnectionPool;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.StatusRequest;
@@ -34,7 +34,7 @@ final class Cluster implements AutoCloseable {
     private final GrpcClient client;
     private final Path directory;
     private final List<ServerProcess> members = new ArrayList<>();
-    private final List<Endpoint> endpoints = new ArrayList<>();
+    private final List<StoreEndpoint> endpoints = new ArrayList<>();
 
     /**
      * Creates a cluster, which is not started yet.
@@ -53,7 +53,7 @@ final class Cluster implements AutoCloseable {
                 .mapToObj(i -> name(i) + "=" + url(peerPorts.get(i), tls))
                 .collect(Collectors.joining(","));
         for (int i = 0; i < nodes; i++) {
-            endpoints.add(new Endpoint("127.0.0.1", clientPorts.get(i), tls));
+            endpoints.add(new StoreEndpoint("127.0.0.1", clientPorts.get(i), tls));
             String clientUrl = url(clientPorts.get(i), tls);
             Path data = directory.resolve(name(i));
             List<String> command =
@@ -128,7 +128,7 @@ final class Cluster implements AutoCloseable {
         return directory;
     }
 
-    List<Endpoint> endpoints() {
+    List<StoreEndpoint> endpoints() {
         return endpoints;
     }
 

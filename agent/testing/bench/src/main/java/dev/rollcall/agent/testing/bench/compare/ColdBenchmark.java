@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.load.KeyedRequests;
-import dev.rollcall.agent.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.KeyedRequests;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
 import java.util.List;
 import java.util.Locale;
 

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import static dev.rollcall.agent.bench.compare.ServersCommand.DEFAULT;
+import static dev.rollcall.agent.testing.bench.compare.ServersCommand.DEFAULT;
 
-import dev.rollcall.agent.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

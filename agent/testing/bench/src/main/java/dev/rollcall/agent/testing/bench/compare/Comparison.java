@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.compare.Datacenter.Agent;
-import dev.rollcall.agent.bench.compare.HttpApi.Response;
-import dev.rollcall.agent.bench.load.DnsLoad;
-import dev.rollcall.agent.bench.load.HttpLoad;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.testing.bench.compare.Datacenter.Agent;
+import dev.rollcall.agent.testing.bench.compare.HttpApi.Response;
+import dev.rollcall.agent.testing.bench.load.DnsLoad;
+import dev.rollcall.agent.testing.bench.load.HttpLoad;
 import dev.rollcall.client.wire.Daemons;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.io.IOException;

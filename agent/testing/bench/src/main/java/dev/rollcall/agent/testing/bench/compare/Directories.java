@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.common.file.PrivateFiles;
+import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

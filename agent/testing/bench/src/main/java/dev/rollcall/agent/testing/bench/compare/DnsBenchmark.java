@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.load.DnsLoad;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.testing.bench.load.DnsLoad;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.io.IOException;
 import java.net.InetAddress;

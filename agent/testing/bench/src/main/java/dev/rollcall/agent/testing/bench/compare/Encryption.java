@@ -1,9 +1,9 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.tls.CertificateAuthority;
-import dev.rollcall.agent.tls.CertificateDirectory;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
+import dev.rollcall.agent.transport.tls.CertificateAuthority;
+import dev.rollcall.agent.transport.tls.CertificateDirectory;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.bench.load.Calls;
+import dev.rollcall.agent.testing.bench.load.Calls;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.storage.api.PutRequest;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.bench.load.Calls;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.testing.bench.load.Calls;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,15 +15,13 @@ final class Fleet implements AutoCloseable {
     private long lost;
 
     /** @param data directory of the agents */
-    Fleet(List<String> jvmOptions, int agents, List<Endpoint> voters, Path data, Path log) throws IOException {
-        // The build puts it beside the jar of this class.
-        Path fleetJar = Directories.ownJar().resolveSibling("rollcall-fleet.jar");
+    Fleet(List<String> jvmOptions, int agents, List<StoreEndpoint> voters, Path data, Path log) throws IOException {
         List<String> command = new ArrayList<>(List.of(ServerProcess.JAVA));
         command.addAll(jvmOptions);
         command.addAll(List.of(
                 "-cp",
-                System.getProperty("java.class.path") + File.pathSeparator + fleetJar,
-                "dev.rollcall.agent.AgentFleet",
+                System.getProperty("java.class.path") + File.pathSeparator + Directories.ownJar(),
+                "dev.rollcall.agent.testing.bench.fleet.AgentFleet",
                 Integer.toString(agents),
                 voters.stream().map(Object::toString).collect(Collectors.joining(",")),
                 data.toString()));

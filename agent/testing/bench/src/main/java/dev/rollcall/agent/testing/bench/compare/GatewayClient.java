@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import java.util.List;
 import java.util.Set;
@@ -19,7 +19,7 @@ final class GatewayClient implements AutoCloseable {
     private static final int RECENT = 40;
 
     private final List<Response> responses = new CopyOnWriteArrayList<>();
-    private final Workers workers = new Workers(1);
+    private final LoadThreads workers = new LoadThreads(1);
 
     /** @param port of the instance that has responded */
     record Response(long nanos, int port) {}

@@ -1,22 +1,22 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.cli.http.HttpResult;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 
 /** The HTTP API of a server. The connections stay open between requests. A status other than 2xx is an {@link IOException}. */
-record HttpApi(Endpoint endpoint, Duration timeout) {
+record HttpApi(StoreEndpoint endpoint, Duration timeout) {
     private static final HttpCall.Client HTTP = new HttpCall.Client(null, null);
 
     /** @param index of the list, for a blocking query */
     record Response(String body, String index) {}
 
     HttpApi(String host, int port) {
-        this(new Endpoint(host, port, false), Duration.ofMinutes(1));
+        this(new StoreEndpoint(host, port, false), Duration.ofMinutes(1));
     }
 
     HttpApi withTimeout(int seconds) {

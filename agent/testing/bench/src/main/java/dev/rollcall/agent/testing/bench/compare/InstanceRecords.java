@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.bench.load.Calls;
+import dev.rollcall.agent.testing.bench.load.Calls;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;

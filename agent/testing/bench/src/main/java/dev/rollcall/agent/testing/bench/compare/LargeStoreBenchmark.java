@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.load.KeyedRequests;
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
+import dev.rollcall.agent.testing.bench.load.KeyedRequests;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.LoadResult;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 

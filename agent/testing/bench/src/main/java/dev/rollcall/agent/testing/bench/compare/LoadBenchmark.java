@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.LoadResult;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.LoadResult;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.load.KeepAliveLoad;
-import dev.rollcall.agent.bench.load.KeyedRequests;
-import dev.rollcall.agent.bench.load.Load;
-import dev.rollcall.agent.bench.load.LoadOptions;
-import dev.rollcall.agent.bench.load.WatchLoad;
+import dev.rollcall.agent.testing.bench.load.KeepAliveLoad;
+import dev.rollcall.agent.testing.bench.load.KeyedRequests;
+import dev.rollcall.agent.testing.bench.load.Load;
+import dev.rollcall.agent.testing.bench.load.LoadOptions;
+import dev.rollcall.agent.testing.bench.load.WatchLoad;
 import java.util.List;
 
 /**

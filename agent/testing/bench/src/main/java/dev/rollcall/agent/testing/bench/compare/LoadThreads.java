@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
 import java.util.concurrent.Callable;
@@ -8,10 +8,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** Threads for blocking requests that run at the same time. */
-final class Workers implements AutoCloseable {
+final class LoadThreads implements AutoCloseable {
     private final ExecutorService pool;
 
-    Workers(int threads) {
+    LoadThreads(int threads) {
         pool = Executors.newFixedThreadPool(threads);
     }
 

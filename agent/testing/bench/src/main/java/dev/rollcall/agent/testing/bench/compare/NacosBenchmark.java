@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
@@ -155,7 +155,7 @@ public final class NacosBenchmark extends ServersCommand {
             List<Server> servers, MedianTable table, String prefix, int clients, boolean persistent, String what)
             throws InterruptedException {
         for (Server server : servers) {
-            try (Workers workers = new Workers(clients)) {
+            try (LoadThreads workers = new LoadThreads(clients)) {
                 long startNanos = System.nanoTime();
                 List<Future<Integer>> registrations = IntStream.range(0, SERVICES * REPLICAS)
                         .mapToObj(i -> workers.start(() -> {
@@ -166,7 +166,7 @@ public final class NacosBenchmark extends ServersCommand {
                         }))
                         .toList();
                 for (Future<Integer> registration : registrations) {
-                    Workers.await(registration);
+                    LoadThreads.await(registration);
                 }
                 double rate = registrations.size() * 1e9 / (System.nanoTime() - startNanos);
                 table.add(server.name(), "registrations " + what + ", per s", 0, rate);

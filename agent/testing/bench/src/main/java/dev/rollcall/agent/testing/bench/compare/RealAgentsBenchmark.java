@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -172,12 +172,12 @@ public final class RealAgentsBenchmark extends ServersCommand {
             throws InterruptedException {
         long startNanos = System.nanoTime();
         List<Integer> pending = new ArrayList<>(numbers.boxed().toList());
-        try (Workers workers = new Workers(READERS)) {
+        try (LoadThreads workers = new LoadThreads(READERS)) {
             Poll.Condition<InterruptedException> settled = () -> {
                 Map<Integer, Future<Boolean>> polls = new HashMap<>();
                 pending.forEach(n -> polls.put(n, workers.start(() -> condition.test(n))));
                 for (Map.Entry<Integer, Future<Boolean>> poll : polls.entrySet()) {
-                    if (Workers.await(poll.getValue())) {
+                    if (LoadThreads.await(poll.getValue())) {
                         pending.remove(poll.getKey());
                     }
                 }

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.bench.load.WatchCall;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.testing.bench.load.Calls;
+import dev.rollcall.agent.testing.bench.load.WatchCall;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
@@ -74,7 +74,7 @@ final class RegistrationBenchmark implements Benchmark {
         GrpcChannel writer = cluster.connect((leader + 1) % cluster.size());
         int reader = (leader + cluster.size() - 1) % cluster.size();
         GrpcChannel watcher = cluster.connect(reader);
-        Endpoint endpoint = cluster.endpoints().get(reader);
+        StoreEndpoint endpoint = cluster.endpoints().get(reader);
         try {
             return Percentiles.of(count, () -> {
                 String service = "bench-" + services++;
@@ -104,7 +104,7 @@ final class RegistrationBenchmark implements Benchmark {
         }
     }
 
-    private static long untilLookup(Endpoint reader, GrpcChannel writer, String service)
+    private static long untilLookup(StoreEndpoint reader, GrpcChannel writer, String service)
             throws IOException, InterruptedException {
         try (Socket socket = new Socket(reader.host(), reader.port())) {
             socket.setSoTimeout(TIMEOUT_MS);

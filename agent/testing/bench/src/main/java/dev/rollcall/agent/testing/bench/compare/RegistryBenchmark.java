@@ -1,9 +1,9 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.bench.load.Calls;
-import dev.rollcall.agent.bench.load.RenewedLeases;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.testing.bench.load.Calls;
+import dev.rollcall.agent.testing.bench.load.RenewedLeases;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.base.Interruption;
 import dev.rollcall.agent.cli.BaseCommand;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.registry.platform.process.Interruption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

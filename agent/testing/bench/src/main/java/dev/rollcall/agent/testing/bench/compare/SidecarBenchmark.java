@@ -1,6 +1,6 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.bench.compare.Datacenter.Agent;
+import dev.rollcall.agent.testing.bench.compare.Datacenter.Agent;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;

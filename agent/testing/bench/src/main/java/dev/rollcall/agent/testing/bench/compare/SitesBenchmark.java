@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.storage.api.PutRequest;
 import io.vertx.core.json.JsonArray;
@@ -207,7 +207,7 @@ public final class SitesBenchmark extends ServersCommand {
     /** Returns the time from a change at west until a blocking query at the sidecar has it. */
     private long changeNanos(Reader reader) throws IOException, InterruptedException {
         String version = "v" + System.nanoTime();
-        try (Workers workers = new Workers(1)) {
+        try (LoadThreads workers = new LoadThreads(1)) {
             Future<Long> seenNanos = workers.start(() -> {
                 HttpApi.Response list = reader.api().get(reader.path("web"));
                 while (!list.body().contains("\"" + version + "\"")) {
@@ -219,7 +219,7 @@ public final class SitesBenchmark extends ServersCommand {
             TimeUnit.MILLISECONDS.sleep(60 + roundTripMs * 3L / 2);
             long sentNanos = System.nanoTime();
             register(new HttpApi(LinkedSites.WEST, reader.port()), "web", 0, version);
-            return Workers.await(seenNanos) - sentNanos;
+            return LoadThreads.await(seenNanos) - sentNanos;
         }
     }
 
@@ -290,7 +290,7 @@ public final class SitesBenchmark extends ServersCommand {
                     JsonObject.of("success", puts).encode());
         }
         Poll poll = LinkedSites.POLL;
-        try (Workers workers = new Workers(1)) {
+        try (LoadThreads workers = new LoadThreads(1)) {
             for (String phase : PHASES) {
                 long bytes = sites.linkBytes();
                 Future<String> command = workers.start(() -> addLink("--force"));
@@ -299,7 +299,7 @@ public final class SitesBenchmark extends ServersCommand {
                 poll.until(() -> "up".equals(link(east).getString("state")), () -> "the link is not up");
                 double seconds = (System.nanoTime() - startNanos) / 1e9;
                 poll.until(() -> link(east).getInteger("instances", 0) == count, () -> "not all instances are copied");
-                Workers.await(command);
+                LoadThreads.await(command);
                 addLine(
                         "first copy of %d instances, %s: %.2f s, %d bytes on the link",
                         count, phase, seconds, sites.linkBytes() - bytes);

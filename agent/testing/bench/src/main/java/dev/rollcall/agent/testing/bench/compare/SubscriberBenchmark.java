@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.registry.model.Instance;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,7 +38,7 @@ final class SubscriberBenchmark {
         command.log("registering " + instances + " instances");
         InstanceRecords.putAll(writer, instances, SubscriberBenchmark::instance);
         double perInstance = (liveHeapBytes() - emptyHeap) / instances;
-        Endpoint endpoint = agent.endpoints().get(0);
+        StoreEndpoint endpoint = agent.endpoints().get(0);
         command.addLine("""
                 | Subscribers | Change until the last one has it, p50 ms | p99 ms | Agent's CPU per change, ms | per subscriber, us | Heap per subscriber, KiB |
                 |---|---|---|---|---|---|""");

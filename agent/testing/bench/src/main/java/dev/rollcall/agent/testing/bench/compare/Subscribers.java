@@ -1,14 +1,14 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.bench.load.ConnectionPool;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.testing.bench.load.ConnectionPool;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.vertx.core.Future;
@@ -69,7 +69,7 @@ final class Subscribers implements AutoCloseable {
     private volatile boolean closed;
 
     /** Connects all clients; returns when each has received the service once. */
-    Subscribers(Endpoint agent, String service, Kind kind, int count) throws InterruptedException {
+    Subscribers(StoreEndpoint agent, String service, Kind kind, int count) throws InterruptedException {
         this.http = vertx.createHttpClient(
                 new HttpClientOptions().setDefaultHost(agent.host()).setDefaultPort(agent.port()),
                 new PoolOptions().setHttp1MaxSize(count));

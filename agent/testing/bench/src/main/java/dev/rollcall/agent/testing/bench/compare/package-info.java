@@ -1,5 +1,5 @@
 /** The benchmarks that start their servers. A comparison measures both products in turn and reports medians. */
 @NullMarked
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
 import org.jspecify.annotations.NullMarked;

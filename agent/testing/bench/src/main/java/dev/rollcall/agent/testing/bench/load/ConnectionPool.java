@@ -1,9 +1,9 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
 import dev.rollcall.agent.cli.CommandException;
-import dev.rollcall.agent.client.Endpoint;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +25,8 @@ public final class ConnectionPool implements AutoCloseable {
      *
      * @throws CommandException if one cannot be opened
      */
-    public ConnectionPool(GrpcClient client, List<Endpoint> endpoints, int connections, DoubleSupplier serverCpuUs) {
+    public ConnectionPool(
+            GrpcClient client, List<StoreEndpoint> endpoints, int connections, DoubleSupplier serverCpuUs) {
         this.serverCpuUs = serverCpuUs;
         List<CompletableFuture<GrpcChannel>> connecting = new ArrayList<>();
         for (int i = 0; i < connections; i++) {
@@ -45,7 +46,7 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /** Opens one connection, within 5 s. */
-    public static CompletableFuture<GrpcChannel> connect(GrpcClient client, Endpoint endpoint) {
+    public static CompletableFuture<GrpcChannel> connect(GrpcClient client, StoreEndpoint endpoint) {
         return client.connect(endpoint).orTimeout(CONNECT_TIMEOUT_S, TimeUnit.SECONDS);
     }
 

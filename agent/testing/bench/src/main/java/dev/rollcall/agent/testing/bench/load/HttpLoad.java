@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;

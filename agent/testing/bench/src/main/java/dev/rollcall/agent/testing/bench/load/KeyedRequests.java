@@ -1,10 +1,10 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.base.channel.GrpcChannel;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.ResponseListener;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.ResponseListener;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import io.netty.channel.EventLoop;
 import java.lang.management.ManagementFactory;

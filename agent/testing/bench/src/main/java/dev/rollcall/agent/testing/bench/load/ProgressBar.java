@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import dev.rollcall.agent.cli.BinaryPrintWriter;
 import java.io.PrintWriter;

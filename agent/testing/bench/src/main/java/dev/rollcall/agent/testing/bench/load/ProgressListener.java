@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 /** Receives the progress of a load, several times a second. */
 public interface ProgressListener {

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.ResponseListener;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import org.jspecify.annotations.Nullable;
 
 /** Generates the requests of one client. Used on one event loop; allocates nothing per request. */

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
 import io.netty.buffer.ByteBuf;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;

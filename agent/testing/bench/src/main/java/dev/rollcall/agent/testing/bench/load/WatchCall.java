@@ -1,11 +1,11 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.call.EtcdMethod;
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.ResponseListener;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.api.WatchRequest;

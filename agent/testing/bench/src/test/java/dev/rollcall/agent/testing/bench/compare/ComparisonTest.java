@@ -1,7 +1,7 @@
-package dev.rollcall.agent.bench.compare;
+package dev.rollcall.agent.testing.bench.compare;
 
-import static dev.rollcall.agent.bench.compare.ReportTest.ETCD;
-import static dev.rollcall.agent.bench.compare.ReportTest.ROLLCALL;
+import static dev.rollcall.agent.testing.bench.compare.ReportTest.ETCD;
+import static dev.rollcall.agent.testing.bench.compare.ReportTest.ROLLCALL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;

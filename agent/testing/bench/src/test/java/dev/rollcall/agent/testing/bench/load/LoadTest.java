@@ -1,4 +1,4 @@
-package dev.rollcall.agent.bench.load;
+package dev.rollcall.agent.testing.bench.load;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
-import static dev.rollcall.agent.base.net.Http1Connection.get;
+import static dev.rollcall.agent.transport.net.Http1Connection.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.net.Http1Connection;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.net.Http1Connection;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.TestCommands;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.TestCommands;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

@@ -1,27 +1,27 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.client.AuthenticatedBackend;
-import dev.rollcall.agent.client.Clients;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RandomRecords;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.storeclient.AuthenticatedBackend;
+import dev.rollcall.agent.storeclient.Clients;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RandomRecords;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.InstanceRecord;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Vertx;
@@ -316,7 +316,7 @@ class NeighboursIT {
                 .setTypeUrl("type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment")
                 .addResourceNames("web")
                 .build();
-        GrpcChannel channel = grpc.connect(new Endpoint("127.0.0.1", port)).join();
+        GrpcChannel channel = grpc.connect(new StoreEndpoint("127.0.0.1", port)).join();
         channel.eventLoop()
                 .execute(() -> channel.open(
                                 "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources",

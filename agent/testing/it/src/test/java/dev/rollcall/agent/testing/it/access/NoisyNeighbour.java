@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.process.RandomRecords;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.testing.it.RandomRecords;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.PutRequest;

@@ -1,19 +1,19 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.net.Http1Connection;
-import dev.rollcall.agent.base.store.TokenFormats;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.tls.Pem;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.TokenFormats;
+import dev.rollcall.agent.transport.net.Http1Connection;
+import dev.rollcall.agent.transport.tls.Pem;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;

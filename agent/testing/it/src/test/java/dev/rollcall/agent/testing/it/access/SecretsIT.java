@@ -1,18 +1,18 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
-import static dev.rollcall.agent.process.access.AuthIT.bytes;
+import static dev.rollcall.agent.testing.it.access.AuthIT.bytes;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.tls.CertificateAuthority.Use;
-import dev.rollcall.agent.tls.CertificateAuthority.Validity;
-import dev.rollcall.agent.tls.CertificateDirectory;
-import dev.rollcall.agent.tls.TlsSettings.KeyFiles;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
+import dev.rollcall.agent.transport.tls.CertificateDirectory;
+import dev.rollcall.agent.transport.tls.TlsSettings.KeyFiles;
+import dev.rollcall.client.fixture.Await;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.GetOption;

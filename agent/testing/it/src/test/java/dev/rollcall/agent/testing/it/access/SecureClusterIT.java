@@ -1,21 +1,21 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.NativeErrors;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.tls.TlsCredentials;
-import dev.rollcall.agent.tls.TlsSettings;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.NativeErrors;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -255,7 +255,7 @@ class SecureClusterIT {
 
     private Upstream upstream(TlsCredentials credentials, long seed) {
         return new Upstream(
-                vertx, Endpoint.parseList(urls()), ClientOptions.DEFAULT.withTls(credentials), new Random(seed));
+                vertx, StoreEndpoint.parseList(urls()), ClientOptions.DEFAULT.withTls(credentials), new Random(seed));
     }
 
     /** Writes keys, always with few writes on a connection, until the test ends. */

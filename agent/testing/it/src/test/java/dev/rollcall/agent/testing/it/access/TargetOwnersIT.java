@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.access;
+package dev.rollcall.agent.testing.it.access;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
 import dev.rollcall.client.Rollcall;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Labels;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 /**
  * What a reader is asked for, in the notation of each API.

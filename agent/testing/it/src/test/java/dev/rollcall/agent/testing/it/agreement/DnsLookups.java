@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 import java.util.ArrayList;
 import java.util.Collections;

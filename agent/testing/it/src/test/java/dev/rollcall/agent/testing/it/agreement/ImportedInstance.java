@@ -1,16 +1,16 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
-import dev.rollcall.agent.client.Clients;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.imports.Importer;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.storeclient.Clients;
+import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.core.imports.Importer;
+import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.registry.port.KeyValue;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.Collection;

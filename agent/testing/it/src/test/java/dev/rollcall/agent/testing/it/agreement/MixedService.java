@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.RunningCommand;
 import dev.rollcall.client.Endpoint;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.EurekaInstances;
-import dev.rollcall.common.text.Labels;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.EurekaInstances;
+import dev.rollcall.client.syntax.Labels;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

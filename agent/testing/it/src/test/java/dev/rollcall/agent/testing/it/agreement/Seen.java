@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
 
 /** An endpoint as a reader shows it. What the reader cannot express is empty or 0. */
 record Seen(String name, String id, String address, int port, int weight) {

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.EurekaInstances;
-import dev.rollcall.agent.process.RunningCommand;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.EurekaInstances;
+import dev.rollcall.agent.testing.it.RunningCommand;
 import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.net.Authority;
+import dev.rollcall.client.syntax.Authority;
+import dev.rollcall.client.syntax.Labels;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

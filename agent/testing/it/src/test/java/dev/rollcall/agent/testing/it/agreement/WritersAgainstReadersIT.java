@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Labels;
 import io.vertx.core.json.JsonArray;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -46,20 +45,13 @@ class WritersAgainstReadersIT {
 
     private record Case(Writer writer, Host host, Planned instance) {}
 
-    /** An adapter is a module of the agent that uses discovery, and that is not the server or a user of the server. */
     @Test
     void everyAdapterHasARow() throws IOException {
         Set<String> adapters = new TreeSet<>();
-        for (var module : Pattern.compile("<module>(.*?)</module>")
-                .matcher(Files.readString(Path.of("../pom.xml")))
-                .results()
-                .toList()) {
-            String pom = Files.readString(Path.of("..", module.group(1), "pom.xml"));
-            if (pom.contains(">rollcall-agent-discovery<") && !pom.contains(">rollcall-agent-server<")) {
-                adapters.add(module.group(1));
-            }
+        try (Stream<Path> modules = Files.list(Path.of("../../adapters"))) {
+            modules.forEach(module -> adapters.add(module.getFileName().toString()));
         }
-        assertTrue(adapters.remove("discovery") && !adapters.isEmpty(), "the poms name no adapter");
+        assertTrue(adapters.contains("http"), adapters::toString);
         Stream.of(Writer.values()).forEach(writer -> adapters.remove(writer.module));
         Stream.of(Reader.values()).forEach(reader -> adapters.remove(reader.module));
         assertEquals(Set.of(), adapters, "add a row to Writer or Reader for each of these modules");

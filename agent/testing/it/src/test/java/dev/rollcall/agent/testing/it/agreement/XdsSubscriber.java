@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.agreement;
+package dev.rollcall.agent.testing.it.agreement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.xds.XdsProto.ClusterLoadAssignment;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryResponse;
+import dev.rollcall.agent.adapters.xds.XdsProto.ClusterLoadAssignment;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryResponse;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.IOException;
@@ -28,7 +28,7 @@ record XdsSubscriber(Consumer<List<Seen>> listener) implements ResponseListener 
             GrpcClient grpc = new GrpcClient(1);
             host.onClose(grpc::close);
             GrpcChannel channel =
-                    grpc.connect(new Endpoint("127.0.0.1", host.port)).join();
+                    grpc.connect(new StoreEndpoint("127.0.0.1", host.port)).join();
             byte[] request = DiscoveryRequest.newBuilder()
                     .setTypeUrl("type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment")
                     .addResourceNames(name)

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.client.fixture.Await;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,22 +1,22 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.store.StoreIds;
-import dev.rollcall.agent.client.Clients;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.Records;
+import dev.rollcall.agent.storeclient.Clients;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.agent.process.LiveWriters;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.testing.it.LiveWriters;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.Member;
 import java.net.Socket;
 import java.net.URI;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
-import dev.rollcall.agent.process.ProxiedCluster;
-import dev.rollcall.agent.process.ProxiedCluster.View;
-import dev.rollcall.agent.process.Writers;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.ProxiedCluster;
+import dev.rollcall.agent.testing.it.ProxiedCluster.View;
+import dev.rollcall.agent.testing.it.Writers;
+import dev.rollcall.client.fixture.Await;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
-import dev.rollcall.agent.member.peer.PeerProxy.Fate;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.ProxiedCluster;
-import dev.rollcall.agent.process.SingleAttemptWriters;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.store.peer.PeerProxy.Fate;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.ProxiedCluster;
+import dev.rollcall.agent.testing.it.SingleAttemptWriters;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.IsolatedNetwork;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.IsolatedNetwork;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

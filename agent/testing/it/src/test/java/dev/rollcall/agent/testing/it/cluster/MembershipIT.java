@@ -1,17 +1,17 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.agent.process.LiveWriters;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.testing.it.LiveWriters;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Member;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.process.ProxiedCluster;
-import dev.rollcall.agent.process.Writers;
+import dev.rollcall.agent.testing.it.ProxiedCluster;
+import dev.rollcall.agent.testing.it.Writers;
 
 /** A network fault scenario under load. Starts and ends with a stable cluster. */
 final class NetworkFaultScenario implements AutoCloseable {

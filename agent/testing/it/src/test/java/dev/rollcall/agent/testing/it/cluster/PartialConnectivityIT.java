@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.peer.PeerProxy.Fate;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.ProxiedCluster;
-import dev.rollcall.agent.process.TestBuild;
+import dev.rollcall.agent.store.peer.PeerProxy.Fate;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.ProxiedCluster;
+import dev.rollcall.agent.testing.it.TestBuild;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

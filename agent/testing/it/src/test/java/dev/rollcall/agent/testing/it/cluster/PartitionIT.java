@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.rollcall.agent.member.peer.PeerProxy.Fate;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.ProxiedCluster;
+import dev.rollcall.agent.store.peer.PeerProxy.Fate;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.ProxiedCluster;
 import java.nio.file.Path;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;

@@ -1,24 +1,24 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.TestCommands;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCommands;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.buffer.Buffer;
@@ -394,7 +394,8 @@ class SavedListsIT {
                 .toByteArray();
         String method = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
         try (GrpcClient grpc = new GrpcClient(1)) {
-            GrpcChannel channel = grpc.connect(new Endpoint("127.0.0.1", port)).join();
+            GrpcChannel channel =
+                    grpc.connect(new StoreEndpoint("127.0.0.1", port)).join();
             channel.eventLoop().execute(() -> channel.open(method, listener).send(request));
             return response.get(30, TimeUnit.SECONDS);
         }

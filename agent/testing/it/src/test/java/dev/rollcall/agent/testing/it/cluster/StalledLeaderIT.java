@@ -1,18 +1,18 @@
-package dev.rollcall.agent.process.cluster;
+package dev.rollcall.agent.testing.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.rollcall.agent.process.FaultyDisk;
-import dev.rollcall.agent.process.FaultyDisk.Call;
-import dev.rollcall.agent.process.FaultyDisk.Fault;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.agent.process.Writers;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.FaultyDisk;
+import dev.rollcall.agent.testing.it.FaultyDisk.Call;
+import dev.rollcall.agent.testing.it.FaultyDisk.Fault;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.testing.it.Writers;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdException;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.commands;
+package dev.rollcall.agent.testing.it.commands;
 
-import static dev.rollcall.agent.process.RunningCommand.read;
+import static dev.rollcall.agent.testing.it.RunningCommand.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.TestCommands;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCommands;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,18 +1,18 @@
-package dev.rollcall.agent.process.commands;
+package dev.rollcall.agent.testing.it.commands;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.JvmOnly;
-import dev.rollcall.agent.process.NativeExecutable;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.NativeExecutable;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.SharedVoter;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -95,9 +95,9 @@ class RunTransparencyIT {
     void scriptOfTheCheckoutKeepsTheEnvironment() throws Exception {
         Path checkout = directory.resolve("checkout");
         Path target = Files.createDirectories(checkout.resolve("agent/target"));
-        for (String part : List.of("pom.xml", "raft", "agent/server")) {
+        for (String part : List.of("pom.xml", "raft", "agent/server", "agent/adapters")) {
             Files.createSymbolicLink(
-                    checkout.resolve(part), Path.of("../..", part).toRealPath());
+                    checkout.resolve(part), Path.of("../../..", part).toRealPath());
         }
         for (String file : List.of("rollcall", "rollcall.jar")) {
             Files.createSymbolicLink(
@@ -105,15 +105,15 @@ class RunTransparencyIT {
         }
         // This file is newer than all sources, so the script builds nothing.
         Files.createFile(target.resolve(".built"));
-        Path copy =
-                Files.copy(Path.of("../../rollcall"), checkout.resolve("rollcall"), StandardCopyOption.COPY_ATTRIBUTES);
+        Path copy = Files.copy(
+                Path.of("../../../rollcall"), checkout.resolve("rollcall"), StandardCopyOption.COPY_ATTRIBUTES);
         String script = ENV + " \"$@\" cat -v /proc/self/environ";
         assertEquals(outcome(script, List.of("env")), outcome(script, run(copy.toString())));
     }
 
     @Test
     void needsOnlyTheProgramsOfTheImage() throws Exception {
-        String programs = Files.readString(Path.of("../../deploy/image/root"))
+        String programs = Files.readString(Path.of("../../../deploy/image/root"))
                 .replaceFirst("(?s).*for program in ([^;]*);.*", "$1");
         String script = "mkdir bin; ln -s $(type -P " + programs + ") bin; PATH=$PWD/bin \"$@\" cat <(echo x)";
         assertEquals("0 x\n", outcome(script, run(RunningCommand.launcher())));

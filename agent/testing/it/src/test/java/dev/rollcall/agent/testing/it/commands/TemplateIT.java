@@ -1,19 +1,19 @@
-package dev.rollcall.agent.process.commands;
+package dev.rollcall.agent.testing.it.commands;
 
-import static dev.rollcall.agent.process.RunningCommand.read;
+import static dev.rollcall.agent.testing.it.RunningCommand.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.TestCommands;
-import dev.rollcall.common.text.Labels;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.TestCommands;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Labels;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -35,7 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code rollcall template} with an agent, and the example with nginx. */
 class TemplateIT {
-    private static final Path EXAMPLE = Path.of("../../sidecar-examples/nginx").toAbsolutePath();
+    private static final Path EXAMPLE =
+            Path.of("../../../sidecar-examples/nginx").toAbsolutePath();
 
     @TempDir
     @SuppressWarnings("NullAway.Init")

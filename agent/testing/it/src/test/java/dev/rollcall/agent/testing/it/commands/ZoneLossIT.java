@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.commands;
+package dev.rollcall.agent.testing.it.commands;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.TestCommands;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.TestCommands;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;

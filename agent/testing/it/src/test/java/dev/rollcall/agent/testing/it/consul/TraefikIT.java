@@ -1,22 +1,22 @@
-package dev.rollcall.agent.process.consul;
+package dev.rollcall.agent.testing.it.consul;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.TestCommands;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Registration;
 import dev.rollcall.client.Rollcall;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -207,7 +207,7 @@ class TraefikIT {
     }
 
     private Program traefik(Path directory, String agent) throws IOException {
-        String config = Files.readString(Path.of("../../sidecar-examples/traefik/traefik.yml"))
+        String config = Files.readString(Path.of("../../../sidecar-examples/traefik/traefik.yml"))
                 .replace("127.0.0.1:8000", "127.0.0.1:" + gateway.port())
                 .replace("127.0.0.1:2379", agent);
         return Program.start(

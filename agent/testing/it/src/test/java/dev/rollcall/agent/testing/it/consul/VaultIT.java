@@ -1,12 +1,12 @@
-package dev.rollcall.agent.process.consul;
+package dev.rollcall.agent.testing.it.consul;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

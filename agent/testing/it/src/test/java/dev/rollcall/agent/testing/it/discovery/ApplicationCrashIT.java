@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Rollcall;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -74,7 +74,7 @@ class ApplicationCrashIT {
 
     @Test
     void scriptOfTheManual() throws Exception {
-        String page = Files.readString(Path.of("../../docs/reference/health-checks.md"));
+        String page = Files.readString(Path.of("../../../docs/reference/health-checks.md"));
         String script = page.substring(page.indexOf("#!/bin/sh")).split("```", 2)[0];
         killAfterRestartOfAgent("sh", "-c", script.replace("8080", port).replace("127.0.0.1:2379", address));
     }

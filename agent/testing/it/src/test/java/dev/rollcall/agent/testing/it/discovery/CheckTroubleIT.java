@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;

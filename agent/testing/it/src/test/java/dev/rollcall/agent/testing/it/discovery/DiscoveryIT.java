@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.FreePorts;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.DeleteOption;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.SharedVoter;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.TestCommands;
 import dev.rollcall.client.Endpoint;
 import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
@@ -17,7 +17,7 @@ import dev.rollcall.client.RegistrationException;
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.RollcallBuilder;
 import dev.rollcall.client.Subscription;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.TestCommands;
 import dev.rollcall.client.Endpoint;
 import dev.rollcall.client.Health;
 import dev.rollcall.client.Instance;
@@ -19,10 +19,10 @@ import dev.rollcall.client.RegistrationException;
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.RollcallBuilder;
 import dev.rollcall.client.Subscription;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.syntax.Authority;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.client.wire.HttpAgent;
-import dev.rollcall.net.Authority;
-import dev.rollcall.registry.fixture.Await;
 import java.io.File;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -216,7 +216,7 @@ class JdkClientIT {
     @Test
     void presentsEachFormOfKeyAndReadsReplacedFiles() throws Exception {
         Path certificates =
-                Path.of("../../registry/endpoints/src/test/resources/tls").toAbsolutePath();
+                Path.of("../../../registry/core/src/test/resources/tls").toAbsolutePath();
         Path server = certificates.resolve("valid.pem");
         List<String> identities = new ArrayList<>();
         StringBuilder trusted = new StringBuilder();

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.Version;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.discovery.ApiDescription.Operation;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.discovery.ApiDescription.Operation;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.platform.process.Version;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -242,7 +242,7 @@ class OpenApiIT {
         Pattern route = Pattern.compile("`([A-Z]+ /[^`]*)`");
         assertSameRoutes(
                 "docs/reference/http-api.md",
-                Files.readAllLines(Path.of("../../docs/reference/http-api.md")).stream()
+                Files.readAllLines(Path.of("../../../docs/reference/http-api.md")).stream()
                         .filter(line -> line.startsWith("| `"))
                         .map(row -> row.split("\\|", -1))
                         .flatMap(cells -> route.matcher(cells[1])

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -79,7 +79,7 @@ class ReloadIT {
 
     /** Runs the command of the systemd unit, which sends SIGHUP. */
     private static AgentProcess.Result reloadAsUnit(AgentProcess agent, Path runtimeDirectory) throws Exception {
-        String unit = Files.readString(Path.of("../../deploy/systemd/rollcall.service"));
+        String unit = Files.readString(Path.of("../../../deploy/systemd/rollcall.service"));
         String command = unit.replace("\\\n", " ").replaceFirst("(?s).*\nExecReload=([^\n]*).*", "$1");
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", "timeout 60 " + command).redirectErrorStream(true);
         builder.environment().put("MAINPID", Long.toString(agent.pid()));

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
-import static dev.rollcall.agent.process.discovery.DistantSites.ROOT;
+import static dev.rollcall.agent.testing.it.discovery.DistantSites.ROOT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.discovery.DistantSites.Site;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.discovery.DistantSites.Site;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;

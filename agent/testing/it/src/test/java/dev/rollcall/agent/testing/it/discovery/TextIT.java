@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.discovery;
+package dev.rollcall.agent.testing.it.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.InstalledCopy;
-import dev.rollcall.agent.process.JvmOnly;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.NativeExecutable;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.InstalledCopy;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.NativeExecutable;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

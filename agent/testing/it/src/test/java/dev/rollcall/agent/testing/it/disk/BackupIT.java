@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.SmallDisk;
-import dev.rollcall.agent.process.access.AuthIT;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.SmallDisk;
+import dev.rollcall.agent.testing.it.access.AuthIT;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

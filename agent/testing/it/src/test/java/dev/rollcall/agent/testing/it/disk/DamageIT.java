@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.SmallDisk;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.SmallDisk;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.sqlite.DamagedFileException;
 import dev.rollcall.storage.sqlite.DataDirectoryException;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
-import dev.rollcall.agent.process.disk.DiskTrace.Step;
+import dev.rollcall.agent.testing.it.disk.DiskTrace.Step;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;

@@ -1,18 +1,18 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.FaultyDisk;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LiveCluster.Node;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.SmallDisk;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.agent.process.disk.DiskTrace.Step;
-import dev.rollcall.agent.process.disk.PowerLoss.Loss;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.FaultyDisk;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LiveCluster.Node;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.SmallDisk;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.agent.testing.it.disk.DiskTrace.Step;
+import dev.rollcall.agent.testing.it.disk.PowerLoss.Loss;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.disk.DiskTrace.Kind;
-import dev.rollcall.agent.process.disk.DiskTrace.Step;
+import dev.rollcall.agent.testing.it.disk.DiskTrace.Kind;
+import dev.rollcall.agent.testing.it.disk.DiskTrace.Step;
 import dev.rollcall.raft.codec.CodecException;
 import dev.rollcall.raft.codec.MessageCodec;
 import dev.rollcall.raft.core.Message;

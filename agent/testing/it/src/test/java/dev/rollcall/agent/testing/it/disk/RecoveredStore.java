@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process.disk;
+package dev.rollcall.agent.testing.it.disk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.member.etcd.EmptyStateImage;
+import dev.rollcall.agent.store.etcd.EmptyStateImage;
 import dev.rollcall.raft.core.Entry;
 import dev.rollcall.raft.core.RecoveredLog;
 import dev.rollcall.storage.apply.ReplicatedState;

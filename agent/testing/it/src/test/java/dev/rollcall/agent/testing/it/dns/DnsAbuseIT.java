@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.dns;
+package dev.rollcall.agent.testing.it.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import io.netty.buffer.ByteBufUtil;
 import java.io.DataInputStream;
 import java.io.IOException;

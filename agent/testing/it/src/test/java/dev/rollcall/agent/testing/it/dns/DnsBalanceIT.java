@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.dns;
+package dev.rollcall.agent.testing.it.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.client.fixture.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.dns;
+package dev.rollcall.agent.testing.it.dns;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientRequest;
@@ -168,7 +168,7 @@ class DnsIT {
                             .get("/resolve?name=doh")
                             .body()
                             .contains("127.0.0.1"));
-            String pem = Path.of("../../registry/endpoints/src/test/resources/tls/valid.pem")
+            String pem = Path.of("../../../registry/core/src/test/resources/tls/valid.pem")
                     .toString();
             HttpClient client = vertx.createHttpClient();
             io.vertx.core.http.HttpServer proxy = vertx.createHttpServer(new HttpServerOptions()

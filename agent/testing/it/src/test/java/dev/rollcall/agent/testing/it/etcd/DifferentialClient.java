@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.etcd;
+package dev.rollcall.agent.testing.it.etcd;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
@@ -29,7 +29,7 @@ final class DifferentialClient {
 
     DifferentialClient(Vertx vertx, int port) {
         this.vertx = vertx;
-        this.client = new EndpointClient(vertx, new Endpoint("127.0.0.1", port), ClientOptions.DEFAULT);
+        this.client = new EndpointClient(vertx, new StoreEndpoint("127.0.0.1", port), ClientOptions.DEFAULT);
     }
 
     /** Returns the response, or an error as {@code code text}. */

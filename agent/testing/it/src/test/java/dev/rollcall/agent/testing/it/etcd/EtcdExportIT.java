@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.etcd;
+package dev.rollcall.agent.testing.it.etcd;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.RealEtcd;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.RealEtcd;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.etcd;
+package dev.rollcall.agent.testing.it.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,17 +6,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.NativeExecutable;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.SmallDisk;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.NativeExecutable;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.SmallDisk;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;

@@ -1,11 +1,14 @@
-package dev.rollcall.agent.api.rpc;
+package dev.rollcall.agent.testing.it.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.store.etcd.grpc.ApiFixture;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
+import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EtcdError;
 import java.util.ArrayList;
 import java.util.List;

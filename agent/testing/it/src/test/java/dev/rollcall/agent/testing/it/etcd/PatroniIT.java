@@ -1,16 +1,16 @@
-package dev.rollcall.agent.process.etcd;
+package dev.rollcall.agent.testing.it.etcd;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -62,7 +62,7 @@ class PatroniIT {
         Server(String name, int agent, UnaryOperator<String> settings) throws IOException {
             data = directory.resolve("postgres").resolve(name);
             log = directory.resolve("postgres").resolve(name + ".log");
-            String config = Files.readString(Path.of("../../sidecar-examples/patroni/patroni.yml"))
+            String config = Files.readString(Path.of("../../../sidecar-examples/patroni/patroni.yml"))
                     .replace("name: pg1", "name: " + name)
                     .replace("127.0.0.1:2379", cluster.url(agent).replace("http://", ""))
                     .replaceAll("[0-9.]+:8008", "127.0.0.1:" + ports.get(0))

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process.etcd;
+package dev.rollcall.agent.testing.it.etcd;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.CompactionResponse;
 import dev.rollcall.storage.api.Compare;

@@ -1,8 +1,8 @@
-package dev.rollcall.agent.process.etcd;
+package dev.rollcall.agent.testing.it.etcd;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.Compare;
 import dev.rollcall.storage.api.DeleteRangeRequest;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.executable;
+package dev.rollcall.agent.testing.it.executable;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.NativeOnly;
-import dev.rollcall.agent.process.SharedVoter;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.NativeOnly;
+import dev.rollcall.agent.testing.it.SharedVoter;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.TestCommands;
 import io.vertx.core.json.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,17 +1,17 @@
-package dev.rollcall.agent.process.executable;
+package dev.rollcall.agent.testing.it.executable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.NativeOnly;
-import dev.rollcall.agent.xds.XdsProto.DiscoveryRequest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.NativeOnly;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.ServerReflectionRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -69,8 +69,8 @@ class EveryMethodIT {
 
     @Test
     void tablesOfConformanceCallEachMethodOfEtcd() throws IOException {
-        Set<String> called =
-                matches(Path.of("src/test/resources/dev/rollcall/agent/conformance"), "(?m)^(?:\\w+[:>] )*(\\w+)");
+        Set<String> called = matches(
+                Path.of("src/test/resources/dev/rollcall/agent/server/conformance"), "(?m)^(?:\\w+[:>] )*(\\w+)");
         assertEquals(
                 List.of(),
                 Stream.of(EtcdMethod.values())
@@ -109,8 +109,9 @@ class EveryMethodIT {
         assertResponds("incremental xDS", EDS + "DeltaEndpoints", assignment);
 
         // An agent does not list its services, so their names are taken from the modules that add them.
-        for (String module : List.of("api", "server")) {
-            Set<String> named = matches(Path.of("..", module, "src/main/java"), "\"([a-z.]+\\.v\\d\\w*\\.[A-Z]\\w+)\"");
+        for (String module : List.of("store", "server")) {
+            Set<String> named =
+                    matches(Path.of("../..", module, "src/main/java"), "\"([a-z.]+\\.v\\d\\w*\\.[A-Z]\\w+)\"");
             assertTrue(!named.isEmpty() && services.containsAll(named), () -> "call each of " + named);
         }
     }
@@ -118,8 +119,8 @@ class EveryMethodIT {
     /** Most empty requests are refused, but only after they have been translated. */
     @Test
     void eachPathOfTheJsonApiResponds() throws IOException {
-        Set<String> paths =
-                matches(Path.of("../api/src/main/java/dev/rollcall/agent/api/http/gateway"), "entry\\(\"(/v3/.*?)\"");
+        Set<String> paths = matches(
+                Path.of("../../store/src/main/java/dev/rollcall/agent/store/etcd/json"), "entry\\(\"(/v3/.*?)\"");
         Map<String, String> bodies = Map.of(
                 "/v3/watch",
                 "{'create_request':{'key':<k>}}",
@@ -148,7 +149,7 @@ class EveryMethodIT {
 
     @Test
     void servesEachFileOfThePage() throws IOException {
-        Path sources = Path.of("../http/src/main/resources/dev/rollcall/agent/http/ui");
+        Path sources = Path.of("../../adapters/http/src/main/resources/dev/rollcall/agent/adapters/http/ui");
         for (Path file : files(sources)) {
             String served = get("/ui/" + sources.relativize(file));
             assertTrue(

@@ -1,17 +1,17 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
@@ -57,7 +57,7 @@ final class Flood implements AutoCloseable {
     Flood(int port, int connections) {
         ClientOptions options = new ClientOptions(60_000, 120_000, 64 << 20, CALLS_MAX, 600_000, 600_000, 600_000);
         for (int i = 0; i < connections; i++) {
-            clients.add(new EndpointClient(vertx, new Endpoint("127.0.0.1", port), options));
+            clients.add(new EndpointClient(vertx, new StoreEndpoint("127.0.0.1", port), options));
         }
     }
 

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCommands;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCommands;
 import dev.rollcall.client.Instance;
 import dev.rollcall.client.Registration;
 import dev.rollcall.client.Rollcall;
 import dev.rollcall.client.Subscription;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
-import static dev.rollcall.agent.process.Store.bytes;
+import static dev.rollcall.agent.testing.it.Store.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -12,26 +12,26 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.base.Requests;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.call.PartsReceiver;
-import dev.rollcall.agent.call.ResponseParts;
-import dev.rollcall.agent.call.StreamCall;
-import dev.rollcall.agent.call.StreamSink;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.agent.process.InstalledCopy;
-import dev.rollcall.agent.process.LimitedAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.net.GrpcStatus;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.testing.it.InstalledCopy;
+import dev.rollcall.agent.testing.it.LimitedAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.PartsReceiver;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.ResponseParts;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DefragmentRequest;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.RangeStreamResponse;
@@ -338,7 +338,7 @@ class LargeRangeIT {
     }
 
     private EndpointClient connect(boolean forwarded) {
-        return new EndpointClient(vertx, Endpoint.parse(url(forwarded)), ClientOptions.DEFAULT);
+        return new EndpointClient(vertx, StoreEndpoint.parse(url(forwarded)), ClientOptions.DEFAULT);
     }
 
     private static RangeRequest.Builder range(String prefix) {

@@ -1,21 +1,21 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Clients;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RandomRecords;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Clients;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RandomRecords;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;

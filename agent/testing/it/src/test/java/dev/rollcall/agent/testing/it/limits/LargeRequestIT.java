@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.process.LiveCluster;
-import dev.rollcall.agent.process.LongTest;
+import dev.rollcall.agent.testing.it.LiveCluster;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;

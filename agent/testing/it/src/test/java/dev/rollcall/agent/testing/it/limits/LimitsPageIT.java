@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.BackgroundClient;
-import dev.rollcall.agent.process.SharedVoter;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.BackgroundClient;
+import dev.rollcall.agent.testing.it.SharedVoter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -20,7 +20,7 @@ class LimitsPageIT {
 
     @Test
     void namedMetricsExist() throws Exception {
-        Path manual = Path.of("../../docs/reference/limits.md");
+        Path manual = Path.of("../../../docs/reference/limits.md");
         StringBuilder pages = new StringBuilder(Files.readString(manual));
         for (Matcher link = LINKED_PAGE.matcher(pages.toString()); link.find(); ) {
             pages.append(Files.readString(manual.resolveSibling(link.group(1))));

@@ -1,18 +1,18 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.InstalledCopy;
-import dev.rollcall.agent.process.LimitedAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.MemoryGroup;
-import dev.rollcall.agent.process.NativeExecutable;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.InstalledCopy;
+import dev.rollcall.agent.testing.it.LimitedAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.MemoryGroup;
+import dev.rollcall.agent.testing.it.NativeExecutable;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.WatchCreateRequest;

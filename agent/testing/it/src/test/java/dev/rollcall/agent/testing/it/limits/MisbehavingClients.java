@@ -1,12 +1,12 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import com.google.protobuf.MessageLite;
-import dev.rollcall.agent.base.channel.GrpcChannel;
-import dev.rollcall.agent.base.channel.GrpcClient;
-import dev.rollcall.agent.base.channel.ResponseListener;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.registry.fixture.GrpcMessages;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.GrpcMessages;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Future;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class MisbehavingClients implements AutoCloseable, ResponseListener {
     private final GrpcClient client = new GrpcClient(1);
     private final AtomicInteger closed = new AtomicInteger();
-    private final Endpoint endpoint;
+    private final StoreEndpoint endpoint;
     private final int streamsEach;
     private final int windowBytes;
     private CompletableFuture<GrpcChannel> connection = new CompletableFuture<>();
@@ -33,7 +33,7 @@ final class MisbehavingClients implements AutoCloseable, ResponseListener {
      * @param windowBytes flow-control window of each stream
      */
     MisbehavingClients(int port, int streamsEach, int windowBytes) {
-        this.endpoint = new Endpoint("127.0.0.1", port);
+        this.endpoint = new StoreEndpoint("127.0.0.1", port);
         this.streamsEach = streamsEach;
         this.windowBytes = windowBytes;
     }

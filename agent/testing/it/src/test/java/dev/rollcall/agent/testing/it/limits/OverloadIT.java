@@ -1,20 +1,20 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.call.CallContext;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EndpointClient;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.BackgroundClient;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.GrpcMessages;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EndpointClient;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.BackgroundClient;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.GrpcMessages;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
 import dev.rollcall.storage.api.PutRequest;
@@ -377,7 +377,7 @@ class OverloadIT {
 
     private void fill() {
         EndpointClient client =
-                new EndpointClient(vertx, new Endpoint("127.0.0.1", agent.clientPort()), ClientOptions.DEFAULT);
+                new EndpointClient(vertx, new StoreEndpoint("127.0.0.1", agent.clientPort()), ClientOptions.DEFAULT);
         for (int i = 0; i < VALUES; i++) {
             PutRequest put = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("big/" + i))

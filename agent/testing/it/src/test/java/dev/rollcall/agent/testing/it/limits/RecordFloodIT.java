@@ -1,21 +1,21 @@
-package dev.rollcall.agent.process.limits;
+package dev.rollcall.agent.testing.it.limits;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.client.Clients;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.process.EurekaInstances;
-import dev.rollcall.agent.process.InstalledCopy;
-import dev.rollcall.agent.process.LimitedAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.RandomRecords;
-import dev.rollcall.agent.process.Store;
-import dev.rollcall.agent.process.TestBuild;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Clients;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.testing.it.EurekaInstances;
+import dev.rollcall.agent.testing.it.InstalledCopy;
+import dev.rollcall.agent.testing.it.LimitedAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.RandomRecords;
+import dev.rollcall.agent.testing.it.Store;
+import dev.rollcall.agent.testing.it.TestBuild;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.CompactionResponse;

@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongTest
 class ExampleConfigsIT {
-    private static final Path EXAMPLES = Path.of("../../sidecar-examples");
+    private static final Path EXAMPLES = Path.of("../../../sidecar-examples");
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
@@ -149,7 +149,7 @@ class ExampleConfigsIT {
 
     /** Returns the configuration in docs/guides/integrations.md for this agent. */
     private static String prometheusConfig() throws IOException {
-        String page = Files.readString(Path.of("../../docs/guides/integrations.md"));
+        String page = Files.readString(Path.of("../../../docs/guides/integrations.md"));
         int start = page.indexOf("scrape_configs:");
         return page.substring(start, page.indexOf("```", start))
                 .replace("127.0.0.1:2379", "127.0.0.1:" + agent.clientPort());

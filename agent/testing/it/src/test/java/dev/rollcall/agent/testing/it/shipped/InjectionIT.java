@@ -1,17 +1,17 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
-import static dev.rollcall.agent.process.shipped.PodContainer.at;
-import static dev.rollcall.agent.process.shipped.PodContainer.objects;
+import static dev.rollcall.agent.testing.it.shipped.PodContainer.at;
+import static dev.rollcall.agent.testing.it.shipped.PodContainer.objects;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.config.flags.ConfigLoader;
-import dev.rollcall.agent.process.ControlPlane;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.server.config.flags.ConfigLoader;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.ControlPlane;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;

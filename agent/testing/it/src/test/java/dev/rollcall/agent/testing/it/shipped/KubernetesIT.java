@@ -1,14 +1,14 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @LongTest
 class KubernetesIT {
     private static final int VOTERS = 3;
-    private static final Path MANIFEST = Path.of("../../deploy/kubernetes/rollcall.yaml");
+    private static final Path MANIFEST = Path.of("../../../deploy/kubernetes/rollcall.yaml");
     private static final Pattern VARIABLE = Pattern.compile("name: (ROLLCALL_\\w+),?\\s+value: \"?([^\\s\"]+)");
     private static final Pattern PROBE = Pattern.compile("readinessProbe: \\{ httpGet: \\{ path: (\\S+),");
 

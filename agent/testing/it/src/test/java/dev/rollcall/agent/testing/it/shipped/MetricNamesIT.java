@@ -1,9 +1,9 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import java.io.IOException;
@@ -168,7 +168,7 @@ class MetricNamesIT {
 
     /** The names in the table of the page that begins with "| Missing metric". */
     private static Set<String> listedAsMissing() throws IOException {
-        String page = Files.readString(Path.of("..", "..", "docs", "reference", "etcd.md"));
+        String page = Files.readString(Path.of("../..", "..", "docs", "reference", "etcd.md"));
         String table = page.substring(page.indexOf("| Missing metric"));
         Set<String> names = new TreeSet<>();
         Matcher name = Pattern.compile("`([a-z0-9_]+)`").matcher(table.substring(0, table.indexOf("\n\n")));

@@ -1,15 +1,15 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.DnsAgent;
-import dev.rollcall.agent.process.IsolatedNetwork;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.DnsAgent;
+import dev.rollcall.agent.testing.it.IsolatedNetwork;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -297,7 +297,7 @@ class MonitoringIT {
 
     /** Returns a JVM option that hides the version file of this build. */
     private String anotherVersion() throws IOException {
-        Path base = Files.createDirectories(directory.resolve("classes/dev/rollcall/agent/base"));
+        Path base = Files.createDirectories(directory.resolve("classes/dev/rollcall/registry/platform/process"));
         Files.writeString(base.resolve("version.properties"), "version=99.0.0\ncommit=unknown\n");
         return "-Xbootclasspath/a:" + directory.resolve("classes");
     }

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
-import dev.rollcall.agent.client.Program;
+import dev.rollcall.agent.storeclient.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

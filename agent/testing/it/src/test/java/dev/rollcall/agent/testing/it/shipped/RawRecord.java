@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
 import io.vertx.core.json.JsonObject;
 

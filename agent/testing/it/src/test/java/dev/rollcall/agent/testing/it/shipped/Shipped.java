@@ -1,4 +1,4 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** The examples and the manual in the checkout. */
 final class Shipped {
-    static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
+    static final Path ROOT = Path.of("../../..").toAbsolutePath().normalize();
 
     private Shipped() {}
 

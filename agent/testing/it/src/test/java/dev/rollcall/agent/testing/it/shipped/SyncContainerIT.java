@@ -1,17 +1,17 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
-import static dev.rollcall.agent.process.shipped.InjectionIT.assertContains;
-import static dev.rollcall.agent.process.shipped.InjectionIT.yaml;
-import static dev.rollcall.agent.process.shipped.PodContainer.at;
+import static dev.rollcall.agent.testing.it.shipped.InjectionIT.assertContains;
+import static dev.rollcall.agent.testing.it.shipped.InjectionIT.yaml;
+import static dev.rollcall.agent.testing.it.shipped.PodContainer.at;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.ControlPlane;
-import dev.rollcall.agent.process.JvmOnly;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.ControlPlane;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,20 +1,20 @@
-package dev.rollcall.agent.process.shipped;
+package dev.rollcall.agent.testing.it.shipped;
 
-import static dev.rollcall.agent.process.shipped.PodContainer.objects;
-import static dev.rollcall.agent.process.shipped.SyncedCluster.SERVICES;
-import static dev.rollcall.agent.process.shipped.SyncedCluster.SLICES;
-import static dev.rollcall.agent.process.shipped.SyncedCluster.json;
-import static dev.rollcall.agent.process.shipped.SyncedCluster.records;
-import static dev.rollcall.agent.process.shipped.SyncedCluster.service;
-import static dev.rollcall.agent.process.shipped.SyncedCluster.slice;
+import static dev.rollcall.agent.testing.it.shipped.PodContainer.objects;
+import static dev.rollcall.agent.testing.it.shipped.SyncedCluster.SERVICES;
+import static dev.rollcall.agent.testing.it.shipped.SyncedCluster.SLICES;
+import static dev.rollcall.agent.testing.it.shipped.SyncedCluster.json;
+import static dev.rollcall.agent.testing.it.shipped.SyncedCluster.records;
+import static dev.rollcall.agent.testing.it.shipped.SyncedCluster.service;
+import static dev.rollcall.agent.testing.it.shipped.SyncedCluster.slice;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.Callers;
-import dev.rollcall.agent.process.Callers.Who;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.shipped.SyncedCluster.Replica;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.shipped.SyncedCluster.Replica;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpResponse;

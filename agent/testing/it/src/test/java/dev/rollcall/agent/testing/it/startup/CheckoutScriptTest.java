@@ -1,10 +1,10 @@
-package dev.rollcall.agent.process.startup;
+package dev.rollcall.agent.testing.it.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,14 +21,14 @@ class CheckoutScriptTest {
 
     @BeforeEach
     void checkOut() throws IOException {
-        Files.copy(Path.of("../../rollcall"), home.resolve("rollcall"));
-        for (String module : List.of("", "raft", "agent/server")) {
+        Files.copy(Path.of("../../../rollcall"), home.resolve("rollcall"));
+        for (String module : List.of("", "raft", "agent/server", "agent/adapters/http")) {
             Files.createDirectories(home.resolve(module).resolve("src/main"));
             Files.createFile(home.resolve(module).resolve("pom.xml"));
         }
         Path library = Path.of("agent/server/src/main/scripts/lib/environment.sh");
         Files.createDirectories(home.resolve(library).getParent());
-        Files.copy(Path.of("../..").resolve(library), home.resolve(library));
+        Files.copy(Path.of("../../..").resolve(library), home.resolve(library));
         Files.createDirectory(home.resolve("bin"));
         program("java", "echo started");
         program("mvn", """
@@ -49,13 +49,14 @@ class CheckoutScriptTest {
             run(command, 0);
         }
         assertEquals(
-                List.of("false -pl agent/server", "false -pl sidecar-examples", "false -pl agent/bench"), builds());
+                List.of("false -pl agent/server", "false -pl sidecar-examples", "false -pl agent/testing/bench"),
+                builds());
 
         for (String part : List.of("agent/target", "agent/target/bench", "sidecar-examples/target")) {
             Files.setLastModifiedTime(home.resolve(part).resolve(".built"), FileTime.fromMillis(0));
         }
         run("agent", 0);
-        assertEquals("false -pl agent/server,agent/bench", builds().get(3));
+        assertEquals("false -pl agent/server,agent/testing/bench", builds().get(3));
     }
 
     @Test
@@ -65,10 +66,10 @@ class CheckoutScriptTest {
         }
         Files.setLastModifiedTime(home.resolve("agent/target/kubernetes/.built"), FileTime.fromMillis(0));
         run("agent", 0);
-        assertEquals(List.of("false -pl agent/server", "false -pl agent/kubernetes"), builds());
+        assertEquals(List.of("false -pl agent/server", "false -pl agent/adapters/kubernetes"), builds());
 
         run("man", 0);
-        assertEquals("false -pl agent/kubernetes", builds().get(2));
+        assertEquals("false -pl agent/adapters/kubernetes", builds().get(2));
     }
 
     @Test

@@ -1,16 +1,16 @@
-package dev.rollcall.agent.process.startup;
+package dev.rollcall.agent.testing.it.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.client.Program;
-import dev.rollcall.agent.process.AgentMonitor;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.JvmOnly;
-import dev.rollcall.agent.process.RunningCommand;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.storeclient.Program;
+import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.RunningCommand;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

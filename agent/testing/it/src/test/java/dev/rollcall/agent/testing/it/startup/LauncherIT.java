@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.startup;
+package dev.rollcall.agent.testing.it.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.process.InstalledCopy;
-import dev.rollcall.agent.process.JvmOnly;
-import dev.rollcall.agent.process.LongTest;
-import dev.rollcall.agent.process.TestCluster;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.InstalledCopy;
+import dev.rollcall.agent.testing.it.JvmOnly;
+import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,8 +47,8 @@ class LauncherIT {
         assertEquals(1, archives().size());
         assertTrue(
                 Files.readAllLines(loaded).stream()
-                        .anyMatch(line ->
-                                line.contains("dev.rollcall.agent.Agent ") && line.contains("shared objects file")),
+                        .anyMatch(line -> line.contains("dev.rollcall.agent.server.Agent ")
+                                && line.contains("shared objects file")),
                 "the agent's classes are loaded from the archive");
         assertTrue(again.lines().allMatch(line -> line.contains("INFO")), again);
     }

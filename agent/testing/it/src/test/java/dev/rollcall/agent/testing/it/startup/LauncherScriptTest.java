@@ -1,11 +1,11 @@
-package dev.rollcall.agent.process.startup;
+package dev.rollcall.agent.testing.it.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the decisions of the launcher. A script that prints its options takes the place of the JVM. */
 class LauncherScriptTest {
-    private static final Path SCRIPTS = Path.of("../server/src/main/scripts").toAbsolutePath();
+    private static final Path SCRIPTS = Path.of("../../server/src/main/scripts").toAbsolutePath();
 
     @TempDir
     private Path home;

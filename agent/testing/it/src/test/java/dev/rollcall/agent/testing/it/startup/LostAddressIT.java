@@ -1,13 +1,13 @@
-package dev.rollcall.agent.process.startup;
+package dev.rollcall.agent.testing.it.startup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.base.HttpUrl;
-import dev.rollcall.agent.process.AgentProcess;
-import dev.rollcall.agent.process.IsolatedNetwork;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.IsolatedNetwork;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.rollcall.build;
+package dev.rollcall.agent.testing.releases.build;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** A failure must be repeatable with the seed of its build, and no second attempt may hide it. */
 class OneSeedTest {
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Path.of("../../..");
 
     @Test
     void testsDrawNoSeedOfTheirOwn() throws IOException {

@@ -1,4 +1,4 @@
-package dev.rollcall.build;
+package dev.rollcall.agent.testing.releases.build;
 
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
@@ -74,7 +74,7 @@ public final class SkippedTests {
     private static List<Path> find(Path root, String pattern, Instant start) throws IOException {
         try (Stream<Path> files = Files.find(
                 root,
-                5,
+                6,
                 (file, attributes) -> file.toString().matches(pattern)
                         && !attributes.lastModifiedTime().toInstant().isBefore(start))) {
             return files.toList();

@@ -1,4 +1,4 @@
-package dev.rollcall.build;
+package dev.rollcall.agent.testing.releases.build;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

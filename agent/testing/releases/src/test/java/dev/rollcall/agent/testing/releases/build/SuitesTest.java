@@ -1,4 +1,4 @@
-package dev.rollcall.build;
+package dev.rollcall.agent.testing.releases.build;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 /** Each test of the checkout runs in {@code mvn verify}, or in a step of the gate or of a suite. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SuitesTest {
-    private static final Path ROOT = Path.of("../..");
+    private static final Path ROOT = Path.of("../../..");
 
     /** These use JUnit only to be started: one records the data of a release, and the other measures. */
     private static final Set<String> TOOLS = Set.of("StoredDataRecorder", "BenchmarkRun");
@@ -96,7 +96,7 @@ class SuitesTest {
         for (Source source : sources.stream().filter(Source::isProcessTest).toList()) {
             assertTrue(
                     Files.readString(source.module().resolve("pom.xml")).contains("maven-failsafe-plugin"),
-                    source.name() + " is in a module without Failsafe: move it to agent/it");
+                    source.name() + " is in a module without Failsafe: move it to agent/testing/it");
         }
     }
 

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.consul.RangeWatches;
-import dev.rollcall.agent.consul.http.common.BlockingParameters;
-import dev.rollcall.agent.consul.http.common.BlockingQueries;
-import dev.rollcall.agent.consul.http.common.CommonParameters;
-import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.adapters.consul.RangeWatches;
+import dev.rollcall.agent.adapters.consul.http.request.BlockingParameters;
+import dev.rollcall.agent.adapters.consul.http.request.BlockingQueries;
+import dev.rollcall.agent.adapters.consul.http.request.CommonParameters;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.transport.call.Backend;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.ext.web.RoutingContext;

@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.api.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.body.RejectedException;
 import io.vertx.ext.web.RoutingContext;
 import java.net.URLDecoder;
 

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
-import dev.rollcall.agent.api.http.body.BodyMemory;
-import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.client.KeyRange;
-import dev.rollcall.agent.consul.Session;
-import dev.rollcall.agent.consul.Sessions;
-import dev.rollcall.agent.consul.StoreKeys;
-import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.adapters.consul.Session;
+import dev.rollcall.agent.adapters.consul.Sessions;
+import dev.rollcall.agent.adapters.consul.StoreKeys;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
+import dev.rollcall.agent.storeclient.KeyRange;
+import dev.rollcall.agent.transport.http.body.BodyMemory;
+import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.Future;

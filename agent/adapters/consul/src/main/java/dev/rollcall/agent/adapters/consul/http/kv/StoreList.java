@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
-import dev.rollcall.agent.api.http.PartStream;
-import dev.rollcall.agent.api.http.body.BodyMemory;
-import dev.rollcall.agent.consul.ListSource;
-import dev.rollcall.agent.consul.http.common.ConsulResponse;
+import dev.rollcall.agent.adapters.consul.ListSource;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
+import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.http.body.BodyMemory;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.consul.http.common.JsonBody;
-import dev.rollcall.agent.consul.txn.Operation;
+import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
+import dev.rollcall.agent.adapters.consul.txn.Operation;
+import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonSize;
 import io.vertx.core.json.JsonArray;

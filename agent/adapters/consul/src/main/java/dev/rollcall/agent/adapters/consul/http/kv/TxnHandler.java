@@ -1,16 +1,16 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
-import dev.rollcall.agent.api.http.PartStream;
-import dev.rollcall.agent.api.http.body.BodyMemory;
-import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.api.http.request.ApiRequest;
-import dev.rollcall.agent.consul.http.common.ConsulResponse;
-import dev.rollcall.agent.consul.txn.Operation;
-import dev.rollcall.agent.consul.txn.Outcome;
-import dev.rollcall.agent.consul.txn.Results;
-import dev.rollcall.agent.consul.txn.Transactions;
+import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
+import dev.rollcall.agent.adapters.consul.txn.Operation;
+import dev.rollcall.agent.adapters.consul.txn.Outcome;
+import dev.rollcall.agent.adapters.consul.txn.Results;
+import dev.rollcall.agent.adapters.consul.txn.Transactions;
 import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.http.body.BodyMemory;
+import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;

@@ -1,12 +1,12 @@
-package dev.rollcall.agent.consul.http.query;
+package dev.rollcall.agent.adapters.consul.http.query;
 
 import com.google.re2j.Pattern;
-import dev.rollcall.agent.base.Booleans;
-import dev.rollcall.agent.consul.http.query.JsonFields.Selector;
+import dev.rollcall.agent.adapters.consul.http.query.JsonFields.Selector;
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.FilterException;
 import dev.rollcall.agent.discovery.catalog.filter.FilterFields;
 import dev.rollcall.agent.discovery.catalog.filter.InterruptibleText;
+import dev.rollcall.registry.platform.settings.Booleans;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;

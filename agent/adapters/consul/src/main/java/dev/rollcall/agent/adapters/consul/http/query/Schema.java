@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul.http.query;
+package dev.rollcall.agent.adapters.consul.http.query;
 
 import dev.rollcall.agent.discovery.catalog.filter.FilterFields.Kind;
 import java.util.Map;

@@ -1,6 +1,6 @@
-package dev.rollcall.agent.consul.http.query;
+package dev.rollcall.agent.adapters.consul.http.query;
 
-import dev.rollcall.registry.table.Lookup;
+import dev.rollcall.registry.core.table.Lookup;
 
 /** The indexes that this agent gives to clients, and what it knows about those that clients bring. Thread-safe. */
 final class TableIndexes {

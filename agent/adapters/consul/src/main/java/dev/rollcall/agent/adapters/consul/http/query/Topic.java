@@ -1,9 +1,9 @@
-package dev.rollcall.agent.consul.http.query;
+package dev.rollcall.agent.adapters.consul.http.query;
 
-import dev.rollcall.agent.api.http.request.ApiRequest;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.registry.table.Lookup;
-import dev.rollcall.registry.table.Subscription;
+import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.TableSubscription;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.util.function.Function;
@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
  * @param subscribe subscribes a listener to its changes
  */
 public record Topic<S extends Lookup.Result>(
-        Supplier<Future<S>> read, ToLongFunction<S> index, Function<Runnable, Subscription> subscribe) {
+        Supplier<Future<S>> read, ToLongFunction<S> index, Function<Runnable, TableSubscription> subscribe) {
 
     /** Returns the topic of one service. */
     public static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {

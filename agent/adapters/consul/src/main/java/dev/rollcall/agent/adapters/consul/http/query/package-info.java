@@ -1,5 +1,5 @@
 /** Queries of Consul's API on lists in memory: blocking, indexes, filters and shared responses. */
 @NullMarked
-package dev.rollcall.agent.consul.http.query;
+package dev.rollcall.agent.adapters.consul.http.query;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.base.GoDuration;
+import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.platform.settings.GoDuration;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;

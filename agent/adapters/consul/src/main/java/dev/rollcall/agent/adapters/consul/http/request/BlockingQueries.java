@@ -1,6 +1,6 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
-import dev.rollcall.agent.api.http.ClientDisconnect;
+import dev.rollcall.agent.transport.http.ClientDisconnect;
 import io.vertx.core.Context;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpHeaders;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
-import dev.rollcall.agent.api.http.Parameters;
-import dev.rollcall.agent.api.http.body.RejectedException;
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.consul.Scopes;
+import dev.rollcall.agent.adapters.consul.Scopes;
+import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.SiteDirectory;
+import dev.rollcall.registry.platform.settings.GoDuration;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;

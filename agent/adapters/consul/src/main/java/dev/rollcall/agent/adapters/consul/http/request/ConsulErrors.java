@@ -1,12 +1,12 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
-import dev.rollcall.agent.api.http.RequestFailures;
-import dev.rollcall.agent.api.http.StoreErrors;
-import dev.rollcall.agent.consul.RefusedOperation;
+import dev.rollcall.agent.adapters.consul.RefusedOperation;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
-import dev.rollcall.net.GrpcStatus;
+import dev.rollcall.agent.transport.http.RequestFailures;
+import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.ext.web.RoutingContext;
 
 /** Translates failures into Consul's error responses. */

@@ -1,4 +1,4 @@
-package dev.rollcall.common.registration;
+package dev.rollcall.agent.adapters.consul.http.request;
 
 import java.util.ArrayList;
 import java.util.List;

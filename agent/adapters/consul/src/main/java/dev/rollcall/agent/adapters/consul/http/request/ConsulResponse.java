@@ -1,6 +1,6 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
-import dev.rollcall.agent.api.http.Bodies;
+import dev.rollcall.agent.transport.http.Bodies;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;

@@ -1,13 +1,13 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
 import com.fasterxml.jackson.core.JsonParser;
-import dev.rollcall.agent.api.http.body.BodyReader;
-import dev.rollcall.agent.base.GoDuration;
-import dev.rollcall.agent.base.Spelling;
-import dev.rollcall.agent.consul.Scopes;
+import dev.rollcall.agent.adapters.consul.Scopes;
+import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.JsonSize;
+import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;

@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

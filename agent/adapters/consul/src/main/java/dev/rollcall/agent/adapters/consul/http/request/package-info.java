@@ -1,5 +1,5 @@
 /** Conventions of Consul's HTTP API that all of its endpoints share: response headers, errors and blocking queries. */
 @NullMarked
-package dev.rollcall.agent.consul.http.common;
+package dev.rollcall.agent.adapters.consul.http.request;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,30 +1,30 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
-import dev.rollcall.agent.api.http.request.VoterClient;
-import dev.rollcall.agent.call.Backend;
-import dev.rollcall.agent.client.ClientOptions;
-import dev.rollcall.agent.client.Endpoint;
-import dev.rollcall.agent.client.EtcdClient;
-import dev.rollcall.agent.client.Upstream;
-import dev.rollcall.agent.consul.NodeChecks;
-import dev.rollcall.agent.consul.http.common.BlockingQueries;
+import dev.rollcall.agent.adapters.consul.NodeChecks;
+import dev.rollcall.agent.adapters.consul.http.request.BlockingQueries;
 import dev.rollcall.agent.discovery.access.TestGate;
 import dev.rollcall.agent.discovery.catalog.Catalog;
-import dev.rollcall.agent.grpc.ServerTransport;
-import dev.rollcall.agent.keyvalue.EtcdKeyValue;
-import dev.rollcall.agent.member.api.MemberConfig;
-import dev.rollcall.agent.member.etcd.FakeMember;
-import dev.rollcall.agent.member.etcd.MemberBackend;
-import dev.rollcall.agent.member.etcd.common.EtcdLimits;
-import dev.rollcall.common.store.EventLoop;
-import dev.rollcall.common.store.VertxEventLoop;
-import dev.rollcall.registry.agents.NodeList;
-import dev.rollcall.registry.agents.Nodes;
-import dev.rollcall.registry.agents.ServerList;
-import dev.rollcall.registry.fixture.Await;
-import dev.rollcall.registry.fixture.Tables;
+import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
+import dev.rollcall.agent.store.etcd.FakeMember;
+import dev.rollcall.agent.store.etcd.MemberBackend;
+import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.EtcdClient;
+import dev.rollcall.agent.storeclient.Upstream;
+import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.http.request.VoterClient;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.server.ServerTransport;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.agents.NodeList;
+import dev.rollcall.registry.core.agents.Nodes;
+import dev.rollcall.registry.core.agents.ServerList;
+import dev.rollcall.registry.core.fixture.Tables;
+import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.NodeState;
-import dev.rollcall.registry.table.EndpointTable;
+import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.lease.Lessor;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -94,7 +94,7 @@ final class KvFixture implements AutoCloseable {
     KvFixture(@Nullable String etcd) {
         Backend backend = etcd == null
                 ? memberBackend
-                : new Upstream(vertx, Endpoint.parseList(etcd), ClientOptions.DEFAULT, new Random(1));
+                : new Upstream(vertx, StoreEndpoint.parseList(etcd), ClientOptions.DEFAULT, new Random(1));
         store = new EtcdClient(vertx, backend);
         table = Tables.unprotected(vertx, new EtcdKeyValue(store));
         table.start();

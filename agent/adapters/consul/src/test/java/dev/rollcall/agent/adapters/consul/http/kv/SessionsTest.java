@@ -1,17 +1,17 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.consul.AgentSessions;
-import dev.rollcall.agent.consul.Session;
-import dev.rollcall.agent.consul.Sessions;
-import dev.rollcall.agent.consul.http.kv.KvFixture.Response;
-import dev.rollcall.registry.agents.ExternalNode;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.AgentSessions;
+import dev.rollcall.agent.adapters.consul.Session;
+import dev.rollcall.agent.adapters.consul.Sessions;
+import dev.rollcall.agent.adapters.consul.http.kv.KvFixture.Response;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.registry.core.agents.ExternalNode;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Instance;

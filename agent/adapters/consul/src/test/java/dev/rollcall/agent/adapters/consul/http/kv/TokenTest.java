@@ -1,4 +1,4 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import dev.rollcall.agent.call.EtcdMethod;
-import dev.rollcall.agent.consul.http.kv.KvFixture.Response;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.http.kv.KvFixture.Response;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleAddRequest;
 import dev.rollcall.storage.api.AuthRoleGrantPermissionRequest;

@@ -1,10 +1,10 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Future;
 import io.vertx.ext.consul.BlockingQueryOptions;
 import io.vertx.ext.consul.ConsulClient;

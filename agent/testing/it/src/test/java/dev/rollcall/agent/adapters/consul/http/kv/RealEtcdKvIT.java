@@ -1,11 +1,11 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.rollcall.agent.consul.http.kv.KvFixture.Response;
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.adapters.consul.http.kv.KvFixture.Response;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Future;
 import java.nio.file.Path;
 import java.util.List;

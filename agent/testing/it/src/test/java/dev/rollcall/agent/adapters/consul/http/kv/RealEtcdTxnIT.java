@@ -1,7 +1,7 @@
-package dev.rollcall.agent.consul.http.kv;
+package dev.rollcall.agent.adapters.consul.http.kv;
 
-import dev.rollcall.agent.process.RealEtcd;
-import dev.rollcall.registry.fixture.Await;
+import dev.rollcall.agent.testing.it.RealEtcd;
+import dev.rollcall.client.fixture.Await;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
