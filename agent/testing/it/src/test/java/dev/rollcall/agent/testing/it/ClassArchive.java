@@ -30,7 +30,7 @@ final class ClassArchive {
     /** The forks and modules of a build share the file. */
     private static Path findOrCreate() {
         Path home = AgentProcess.currentJar().resolveSibling("").normalize();
-        Path directory = home.resolveSibling("it/target");
+        Path directory = home.resolveSibling("testing/it/target");
         Path archive = directory.resolve("agent.jsa");
         try (FileChannel lock = FileChannel.open(
                         directory.resolve("agent.lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
