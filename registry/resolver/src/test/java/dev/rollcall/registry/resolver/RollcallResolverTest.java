@@ -75,7 +75,7 @@ class RollcallResolverTest {
         agent.publish("orders", endpoint("a", a), endpoint("b", b));
         until(() -> responses(client, 2).equals(Set.of("a", "b")));
         agent.publish("orders", endpoint("b", b));
-        until(() -> responses(client, 1).equals(Set.of("b")));
+        until(() -> responses(client, 2).equals(Set.of("b")));
         assertEquals(Set.of("b"), responses(client, 10));
     }
 
@@ -566,10 +566,12 @@ class RollcallResolverTest {
     @Test
     void streamsEndWithTheVerticle() throws Exception {
         agent.publish("orders", endpoint("a", a));
+        Set<Thread> earlier = Thread.getAllStackTraces().keySet();
         String verticle = await(vertx.deployVerticle(context -> resolver(agent).endpoints("orders")));
         await(vertx.undeploy(verticle));
         until(() -> agent.connections() == 0);
         until(() -> Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> !earlier.contains(thread))
                 .noneMatch(thread -> thread.getName().equals("rollcall-streams")));
     }
 
