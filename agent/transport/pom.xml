@@ -32,7 +32,7 @@
       <artifactId>vertx-web</artifactId>
     </dependency>
     <dependency>
-      <!-- For the metrics of the JVM in agent/base. -->
+      <!-- For the metrics of the JVM in registry/platform. -->
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
       <scope>runtime</scope>

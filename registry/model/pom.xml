@@ -9,7 +9,7 @@
 
   <artifactId>rollcall-registry-model</artifactId>
   <name>Rollcall :: registry :: model</name>
-  <description>Instances, definitions and names, with their keys and their JSON.</description>
+  <description>Instances, definitions, targets and rules, with their keys and their JSON.</description>
 
   <dependencies>
     <dependency>

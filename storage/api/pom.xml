@@ -9,7 +9,7 @@
   </parent>
   <artifactId>rollcall-storage-api</artifactId>
   <name>Rollcall :: storage :: api</name>
-  <description>Messages and errors of the etcd v3 API.</description>
+  <description>Messages and errors of the etcd v3 API, and the pacing of many agents.</description>
 
   <dependencies>
     <dependency>

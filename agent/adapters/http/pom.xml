@@ -10,7 +10,7 @@
 
   <artifactId>rollcall-agent-adapters-http</artifactId>
   <name>Rollcall :: agent :: adapters :: http</name>
-  <description>The adapter for /v1, event streams and the web page.</description>
+  <description>The adapter for /v1, event streams, the web page and the routes for operators.</description>
 
   <dependencies>
     <dependency>

@@ -9,7 +9,7 @@
   </parent>
   <artifactId>rollcall-agent-testing-bench</artifactId>
   <name>Rollcall :: agent :: testing :: bench</name>
-  <description>Load generator and comparison with etcd. Not part of the production jars.</description>
+  <description>Load generator and comparisons with other servers. Not part of the production jars.</description>
 
   <dependencies>
     <dependency>

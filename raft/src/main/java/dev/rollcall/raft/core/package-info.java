@@ -1,6 +1,4 @@
-/**
- * Raft consensus as a deterministic state machine: elections, log replication, linearizable reads, membership changes.
- */
+/** Raft as a deterministic state machine: elections, log replication, linearizable reads, membership changes. */
 @NullMarked
 package dev.rollcall.raft.core;
 

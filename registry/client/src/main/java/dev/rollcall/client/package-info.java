@@ -1,4 +1,6 @@
-/** Registers services and follows their endpoints from any JVM, with the JDK alone. Start with {@link dev.rollcall.client.Rollcall}. */
+/**
+ * Registers services and follows their endpoints, with the JDK alone. Start with {@link dev.rollcall.client.Rollcall}.
+ */
 @NullMarked
 package dev.rollcall.client;
 

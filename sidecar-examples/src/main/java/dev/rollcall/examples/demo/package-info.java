@@ -1,7 +1,6 @@
 /**
- * Demo that runs agents, services and gateways as processes, and checks their behaviour during failures.
- *
- * <p>Start with {@link dev.rollcall.examples.demo.DemoScenario}.
+ * Runs agents, services and gateways as processes, and checks their behaviour during failures. Start with {@link
+ * dev.rollcall.examples.demo.DemoScenario}.
  */
 @NullMarked
 package dev.rollcall.examples.demo;

@@ -1,4 +1,4 @@
-/** The native executable: what the launcher script and the JVM do otherwise, and what the image builder has to know. */
+/** The native executable: what replaces the launcher script and the JVM, and what the image builder has to know. */
 @NullMarked
 package dev.rollcall.deploy.nativeimage;
 

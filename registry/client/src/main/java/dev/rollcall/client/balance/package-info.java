@@ -1,4 +1,4 @@
-/** Load balancing without I/O: selects a server by zone, weight and recent failures. Internal. */
+/** Load balancing without I/O: selection by zone, weight and recent failures, retries and backoff. Internal. */
 @NullMarked
 package dev.rollcall.client.balance;
 

@@ -1,4 +1,4 @@
-/** The syntax that the libraries and the agent must agree on: addresses, labels and targets. */
+/** The syntax that the libraries and the agent must agree on: addresses, labels, targets and text. Internal. */
 @NullMarked
 package dev.rollcall.client.syntax;
 

@@ -1,4 +1,4 @@
-/** Requests, heartbeats, event streams and lists: what the client shares with the resolver, the starter and commands. Internal. */
+/** Requests, heartbeats, event streams and lists, shared with the resolver, the starter and commands. Internal. */
 @NullMarked
 package dev.rollcall.client.wire;
 

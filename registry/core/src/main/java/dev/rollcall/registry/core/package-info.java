@@ -1,4 +1,4 @@
-/** Service discovery: registers local services in a key-value store and looks up all services. */
+/** Creates and connects the service discovery of one agent: its endpoint table and its local services. */
 @NullMarked
 package dev.rollcall.registry.core;
 

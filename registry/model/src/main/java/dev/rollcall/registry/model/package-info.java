@@ -1,4 +1,4 @@
-/** Services, instances, health check definitions, and the format of instance records in the store. */
+/** The values of discovery, with their keys and their JSON: instances, definitions, targets, rules and sites. */
 @NullMarked
 package dev.rollcall.registry.model;
 

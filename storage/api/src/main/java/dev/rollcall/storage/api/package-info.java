@@ -1,4 +1,4 @@
-/** Messages and errors of the etcd v3 API. */
+/** Messages and errors of the etcd v3 API, and the statuses of gRPC. */
 @NullMarked
 package dev.rollcall.storage.api;
 

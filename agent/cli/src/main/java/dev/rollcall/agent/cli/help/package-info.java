@@ -1,4 +1,4 @@
-/** What is generated from the model of the commands: the overview, suggestions, shell completion and man pages. */
+/** What is generated from the model of the commands: the overview, suggestions, completion and man pages. */
 @NullMarked
 package dev.rollcall.agent.cli.help;
 

@@ -1,4 +1,4 @@
-/** The parts of {@code export etcd} and {@code import consul}, which copy data between a cluster and another store. */
+/** The parts of {@code export etcd} and {@code import consul}, which copy data to or from another store. */
 @NullMarked
 package dev.rollcall.agent.cli.migrate;
 

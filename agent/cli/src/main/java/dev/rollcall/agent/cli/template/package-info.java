@@ -1,4 +1,4 @@
-/** The parts of {@code rollcall template}: lists that follow an agent, the template language, and the output file. */
+/** The parts of {@code rollcall template}: lists that follow an agent, the template language, the output file. */
 @NullMarked
 package dev.rollcall.agent.cli.template;
 

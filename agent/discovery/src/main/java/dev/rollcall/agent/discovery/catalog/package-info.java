@@ -1,4 +1,4 @@
-/** Filtered queries over all instances, with a Hazelcast index of the endpoint table. */
+/** Queries over all services: lists, searches, nodes, forecasts, and filters with their index. */
 @NullMarked
 package dev.rollcall.agent.discovery.catalog;
 

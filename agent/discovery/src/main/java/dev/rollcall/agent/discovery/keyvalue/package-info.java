@@ -1,4 +1,4 @@
-/** The registry's key-value port, on any etcd API. */
+/** The registry's interface to the store, implemented on any etcd API. */
 @NullMarked
 package dev.rollcall.agent.discovery.keyvalue;
 

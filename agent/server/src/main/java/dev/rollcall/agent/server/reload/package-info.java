@@ -1,4 +1,4 @@
-/** Reads the services files again while the agent runs. */
+/** Reads the services files and the certificates again while the agent runs. */
 @NullMarked
 package dev.rollcall.agent.server.reload;
 

@@ -1,4 +1,4 @@
-/** Connections between members: handshake, framing with checksums, one TCP connection for each stream and direction. */
+/** Connections between members: handshake, frames with checksums, one TCP connection per stream and direction. */
 @NullMarked
 package dev.rollcall.agent.store.peer;
 

@@ -1,4 +1,4 @@
-/** Interfaces of a member for the services above it. */
+/** The configuration of a member, and the interfaces through which etcd's services use it. */
 @NullMarked
 package dev.rollcall.agent.store.port;
 

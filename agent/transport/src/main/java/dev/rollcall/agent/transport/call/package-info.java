@@ -1,4 +1,4 @@
-/** Interfaces of etcd calls, independent of whether the local member or an upstream executes them. */
+/** The form of an etcd call and its caller, whether the local member or an upstream executes it. */
 @NullMarked
 package dev.rollcall.agent.transport.call;
 

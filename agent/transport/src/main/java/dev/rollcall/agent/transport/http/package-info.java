@@ -1,4 +1,4 @@
-/** What all HTTP APIs share, and the routes for operators. */
+/** What all HTTP APIs share: parameters, errors, filters of hosts and origins, and responses in parts. */
 @NullMarked
 package dev.rollcall.agent.transport.http;
 

@@ -1,4 +1,4 @@
-/** Host name resolution and TCP settings. */
+/** Host names and their resolution, listeners, the addresses of stores, and errors of the network. */
 @NullMarked
 package dev.rollcall.agent.transport.net;
 

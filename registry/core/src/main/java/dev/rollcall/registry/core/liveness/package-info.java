@@ -1,4 +1,4 @@
-/** The second stage of a table: what this agent knows beyond the records. That is suspects, probes and its own checks. */
+/** The second stage of a table: what this agent knows beyond the records, from suspects, probes and its checks. */
 @NullMarked
 package dev.rollcall.registry.core.liveness;
 

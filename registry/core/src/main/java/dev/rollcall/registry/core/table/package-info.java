@@ -1,6 +1,6 @@
 /**
- * The endpoint table: all instances known to this agent, updated by one watch. This package has its public types, and connects its
- * three stages: {@code records}, {@code corrections} and {@code ranks}.
+ * The endpoint table, and the views through which callers read it. It connects the three stages {@code records}, {@code
+ * liveness} and {@code ranks}.
  */
 @NullMarked
 package dev.rollcall.registry.core.table;

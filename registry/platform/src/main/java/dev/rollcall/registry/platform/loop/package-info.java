@@ -1,4 +1,4 @@
-/** The event loop, and the timers that both the registry and the etcd client use. */
+/** The event loop, a timer that counts only running time, and the race between connection attempts. */
 @NullMarked
 package dev.rollcall.registry.platform.loop;
 

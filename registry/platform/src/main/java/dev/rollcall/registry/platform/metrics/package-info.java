@@ -1,4 +1,4 @@
-/** The registry of metrics. */
+/** The registry of metrics, and the metrics of the JVM and the process. */
 @NullMarked
 package dev.rollcall.registry.platform.metrics;
 

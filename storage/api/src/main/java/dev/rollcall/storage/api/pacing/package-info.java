@@ -1,4 +1,4 @@
-/** Paces many agents: the formulas of their number, a voter's queue, an agent's place in it, and the leader's wait. */
+/** Paces many agents: the formulas of their number, a voter's queue, and the agents that are missing or returning. */
 @NullMarked
 package dev.rollcall.storage.api.pacing;
 

@@ -1,4 +1,4 @@
-/** DNS server over UDP, TCP and HTTP, and the forwarder for names of other zones. */
+/** DNS server over UDP, TCP and HTTP, the lookups of {@code /resolve}, and the forwarder for other zones. */
 @NullMarked
 package dev.rollcall.agent.adapters.dns;
 

@@ -1,4 +1,4 @@
-/** {@code rollcall kubernetes sync}: registers the endpoints of Services, and fills Services with registered instances. */
+/** {@code rollcall kubernetes sync}: registers the endpoints of Services, and fills Services with instances. */
 @NullMarked
 package dev.rollcall.agent.adapters.kubernetes;
 

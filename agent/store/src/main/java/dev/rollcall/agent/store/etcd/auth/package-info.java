@@ -1,4 +1,4 @@
-/** The Auth service, which reports that authentication is disabled. */
+/** The Auth service: users, roles, passwords, logins and tokens. */
 @NullMarked
 package dev.rollcall.agent.store.etcd.auth;
 

@@ -1,4 +1,4 @@
-/** Request bodies of any content type and size, within a memory limit that all requests share. */
+/** Bodies of requests and responses, within memory limits that all requests share. */
 @NullMarked
 package dev.rollcall.agent.transport.http.body;
 

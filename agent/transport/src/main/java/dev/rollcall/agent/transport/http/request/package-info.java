@@ -1,4 +1,4 @@
-/** What discovery needs of an HTTP request, without the types of the server. */
+/** What discovery needs of an HTTP request, and the forwarding of queries to a voter. */
 @NullMarked
 package dev.rollcall.agent.transport.http.request;
 

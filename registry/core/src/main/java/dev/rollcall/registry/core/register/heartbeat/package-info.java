@@ -1,4 +1,4 @@
-/** Instances that belong to no agent: their process sends heartbeats to any of them, which renew a lease of its own. */
+/** Instances that belong to no agent: each has its own lease, which a heartbeat to any agent renews. */
 @NullMarked
 package dev.rollcall.registry.core.register.heartbeat;
 

@@ -1,4 +1,4 @@
-/** The first stage of a table: the records as they are stored, and how current they are. It knows no later stage. */
+/** The first stage of a table: the records as they are stored, and how current they are. */
 @NullMarked
 package dev.rollcall.registry.core.table.records;
 

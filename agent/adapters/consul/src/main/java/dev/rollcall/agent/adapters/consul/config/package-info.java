@@ -1,4 +1,4 @@
-/** Reads the service and check definition files of Consul, in JSON and HCL. Loaded only with {@code --config-dir}. */
+/** Reads Consul's service and check definition files, in JSON and HCL. Loaded only with {@code --config-dir}. */
 @NullMarked
 package dev.rollcall.agent.adapters.consul.config;
 

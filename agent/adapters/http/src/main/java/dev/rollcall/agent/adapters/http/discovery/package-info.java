@@ -1,4 +1,4 @@
-/** Discovery API over HTTP: lookups, event streams, draining, and DNS lookups with JSON responses. */
+/** Discovery API over HTTP: lookups, event streams, draining, agents, sites and forecasts. */
 @NullMarked
 package dev.rollcall.agent.adapters.http.discovery;
 

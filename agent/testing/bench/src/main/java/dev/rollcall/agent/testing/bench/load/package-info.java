@@ -1,4 +1,4 @@
-/** Loads for servers of the etcd v3 API and of DNS: what is sent, at what rate, and the latencies of the responses. */
+/** Loads for servers of the etcd v3 API, HTTP and DNS: what is sent, at what rate, and the latencies. */
 @NullMarked
 package dev.rollcall.agent.testing.bench.load;
 

@@ -1,4 +1,4 @@
-/** Conventions of Consul's HTTP API that all of its endpoints share: response headers, errors and blocking queries. */
+/** What all routes of Consul's API share: parameters, bodies, ports, response headers, errors and blocking queries. */
 @NullMarked
 package dev.rollcall.agent.adapters.consul.http.request;
 
