@@ -10,7 +10,7 @@ public final class CheckTags {
     private CheckTags() {}
 
     /** Returns the instance with exactly those of these tags whose checks pass. */
-    public static Instance apply(Instance instance, Predicate<String> passes) {
+    public static ServiceInstance apply(ServiceInstance instance, Predicate<String> passes) {
         if (of(instance).isEmpty()) {
             return instance;
         }
@@ -19,12 +19,12 @@ public final class CheckTags {
     }
 
     /** Returns the instance as it is while nothing checks it. */
-    public static Instance without(Instance instance) {
+    public static ServiceInstance without(ServiceInstance instance) {
         return apply(instance, tag -> false);
     }
 
     /** Whether a check has given a tag to a stored instance that is at the address and port of a definition. */
-    public static boolean continues(Instance stored, ServiceDefinition definition, String tag) {
+    public static boolean continues(ServiceInstance stored, ServiceDefinition definition, String tag) {
         return stored.address().equals(definition.address())
                 && stored.port() == definition.port()
                 && of(stored).contains(tag)
@@ -32,7 +32,7 @@ public final class CheckTags {
     }
 
     /** Whether a stored instance has such a tag that the wanted one lacks. */
-    public static boolean isAnyLost(Instance stored, Instance wanted) {
+    public static boolean isAnyLost(ServiceInstance stored, ServiceInstance wanted) {
         return of(stored).stream().anyMatch(tag -> stored.hasTag(tag) && !wanted.hasTag(tag));
     }
 
@@ -53,7 +53,7 @@ public final class CheckTags {
         return Stream.concat(others, decided.stream().filter(passes)).toList();
     }
 
-    private static List<String> of(Instance instance) {
+    private static List<String> of(ServiceInstance instance) {
         return instance.details().attributes().checkTags();
     }
 }

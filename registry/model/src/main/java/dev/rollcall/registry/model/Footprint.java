@@ -47,7 +47,7 @@ public final class Footprint {
     }
 
     /** Returns the memory of an instance without the texts that it shares with others in a table. */
-    public static long ofSharing(Instance instance) {
+    public static long ofSharing(ServiceInstance instance) {
         InstanceDetails details = instance.details();
         int references = instance.tags().size() + 2 * instance.meta().size();
         long own = SHARING_INSTANCE_BYTES
@@ -77,7 +77,7 @@ public final class Footprint {
         return Math.max(own, json);
     }
 
-    static long of(Instance instance) {
+    static long of(ServiceInstance instance) {
         InstanceDetails details = instance.details();
         long bytes = INSTANCE_BYTES
                 + of(instance.service(), instance.id(), instance.address(), instance.zone())

@@ -136,7 +136,7 @@ public record InstanceOverride(Map<Part, Origin> parts, int weight, List<String>
     }
 
     /** Returns an instance with this override, its weight and its tags. The status and the {@link CheckTags} stay. */
-    public Instance applyTo(Instance own) {
+    public ServiceInstance applyTo(ServiceInstance own) {
         ServiceAttributes attributes = own.details().attributes();
         StatusWeights weights = attributes.weights();
         if (weight != 0 && weights != null) {

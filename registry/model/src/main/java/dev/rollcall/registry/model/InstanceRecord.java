@@ -32,7 +32,7 @@ public final class InstanceRecord {
     }
 
     /** Encodes the complete record. */
-    public static JsonObject encode(Instance instance) {
+    public static JsonObject encode(ServiceInstance instance) {
         InstanceDetails details = instance.details();
         AgentIdentity writer = instance.agent();
         JsonObject agent = JsonObject.of("id", writer.id(), "epoch", writer.epoch());
@@ -87,7 +87,7 @@ public final class InstanceRecord {
     }
 
     /** Encodes the record without agent and TTL and with its current weight, as lookup responses contain it. */
-    public static JsonObject publicView(Instance instance) {
+    public static JsonObject publicView(ServiceInstance instance) {
         JsonObject view = new JsonObject()
                 .put("service", instance.service())
                 .put("id", instance.id())
@@ -102,7 +102,7 @@ public final class InstanceRecord {
     }
 
     /** Encodes the value of the endpoint key. */
-    public static JsonObject encodeEndpoint(Instance instance) {
+    public static JsonObject encodeEndpoint(ServiceInstance instance) {
         JsonObject metadata = new JsonObject()
                 .put("id", instance.id())
                 .put("zone", instance.zone())
@@ -113,7 +113,7 @@ public final class InstanceRecord {
     }
 
     /** Like {@link #decode}, but returns null for an invalid record. The endpoint table logs those. */
-    public static @Nullable Instance decodeOrNull(String key, String value) {
+    public static @Nullable ServiceInstance decodeOrNull(String key, String value) {
         try {
             return decode(key, value);
         } catch (InvalidServiceException invalid) {
@@ -128,12 +128,12 @@ public final class InstanceRecord {
      * @throws InvalidServiceException if the value is not an instance record, exceeds the limits of a registration, or its
      *     service and id do not match the key
      */
-    public static Instance decode(String key, String value) {
+    public static ServiceInstance decode(String key, String value) {
         if (value.length() > MAX_CHARACTERS) {
             throw new InvalidServiceException(
                     "record " + key + " is larger than " + MAX_CHARACTERS + " bytes, which no registration can be");
         }
-        Instance instance;
+        ServiceInstance instance;
         try {
             instance = RecordDecoder.decode(JsonReader.parseObject("it", value));
         } catch (InvalidServiceException invalid) {

@@ -15,7 +15,7 @@ public enum Rank {
     /** Not an endpoint, so it never gets traffic. */
     NONE;
 
-    public static Rank of(Instance instance, Split split) {
+    public static Rank of(ServiceInstance instance, Split split) {
         Doubt doubt = instance.details().doubt();
         if (!instance.isEndpoint()) {
             return NONE;
@@ -30,7 +30,7 @@ public enum Rank {
     }
 
     /** Returns the best rank in a list; {@link #NONE} for an empty one. */
-    public static Rank best(List<Instance> instances, Split split) {
+    public static Rank best(List<ServiceInstance> instances, Split split) {
         Rank best = NONE;
         for (int i = 0; i < instances.size() && best != USABLE; i++) {
             Rank rank = of(instances.get(i), split);
@@ -44,7 +44,7 @@ public enum Rank {
     }
 
     /** Tells an operator why an instance gets no traffic while a better rank has instances. */
-    public static String explain(Instance instance, Split split) {
+    public static String explain(ServiceInstance instance, Split split) {
         String doubt = instance.details().doubt().reason().explanation();
         Status status = instance.status();
         return switch (of(instance, split)) {

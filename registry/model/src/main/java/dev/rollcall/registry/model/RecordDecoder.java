@@ -35,15 +35,15 @@ final class RecordDecoder extends JsonReader {
         return new RecordDecoder(object(name));
     }
 
-    static Instance decode(JsonObject json) {
+    static ServiceInstance decode(JsonObject json) {
         return new RecordDecoder(json).instance(AttributesJson.read(json));
     }
 
-    private Instance instance(ServiceAttributes read) {
+    private ServiceInstance instance(ServiceAttributes read) {
         JsonReader agent = child("agent");
         ServiceAttributes attributes =
                 has("consul") ? AttributesJson.withConsul(read, consul()).ofService(text("service")) : read;
-        Instance instance = Instance.builder(
+        ServiceInstance instance = ServiceInstance.builder(
                         text("service"), text("id"), new AgentIdentity(agent.text("id"), agent.longNumber("epoch")))
                 .address(text("address"), number("port"))
                 .status(status())

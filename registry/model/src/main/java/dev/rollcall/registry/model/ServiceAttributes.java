@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param ports by their names, which become lower case, in the given order
  * @param checkTags the tags that checks decide, whether the instance has them or not. A definition takes them from its checks
  * @param wanAddress {@code HOST} or {@code HOST:PORT} at which other sites reach the instance; empty for its own address
- * @param site see {@link Instance#site}
+ * @param site see {@link ServiceInstance#site}
  * @param warmUp see {@link ServiceDefinition.Builder#warmUp}
  * @param eurekaExtension a JSON object that only the adapter for Eureka's API reads; empty for none
  * @param seenAs empty unless the address is a guess on the bridge of a container, which other hosts may not reach. Then it is the

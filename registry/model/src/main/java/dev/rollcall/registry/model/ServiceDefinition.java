@@ -100,7 +100,7 @@ public record ServiceDefinition(
         }
     }
 
-    /** See {@link Instance#registeredId}. The definition must have an id. */
+    /** See {@link ServiceInstance#registeredId}. The definition must have an id. */
     public String registeredId() {
         return attributes.id().isEmpty() ? Objects.requireNonNull(id) : attributes.id();
     }

@@ -87,8 +87,8 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
         return split.isEmpty() && failover == null && protectBelow == 0 && problem.isEmpty();
     }
 
-    /** Returns the instances that get traffic, in their order. {@link Instance#effectiveWeight} of each includes the split. */
-    public List<Instance> endpointsOf(List<Instance> instances) {
+    /** Returns the instances that get traffic, in their order. {@link ServiceInstance#effectiveWeight} of each includes the split. */
+    public List<ServiceInstance> endpointsOf(List<ServiceInstance> instances) {
         return Traffic.endpoints(instances, split);
     }
 

@@ -15,7 +15,7 @@ public final class SiteCopy {
     }
 
     /** Returns an instance at its address for other sites. Names of the default port follow that port. */
-    public static Instance atWanAddress(Instance instance) {
+    public static ServiceInstance atWanAddress(ServiceInstance instance) {
         InstanceDetails details = instance.details();
         ServiceAttributes attributes = details.attributes();
         String wan = attributes.wanAddress();
@@ -57,14 +57,14 @@ public final class SiteCopy {
     }
 
     /** No record can have the status of a suspect, so a last field marks it. */
-    public static String encode(Instance instance) {
+    public static String encode(ServiceInstance instance) {
         JsonObject json = InstanceRecord.encode(instance);
         boolean suspect = instance.status() == Status.SUSPECT;
         return (suspect ? json.put("status", "passing").put("suspect", true) : json).encode();
     }
 
     /** Completes the decoded record of a copy. Its site comes from its key, never from its value. */
-    public static Instance decode(String site, String value, Instance decoded) {
+    public static ServiceInstance decode(String site, String value, ServiceInstance decoded) {
         InstanceDetails details = decoded.details();
         return decoded.toBuilder()
                 .status(value.endsWith("\"suspect\":true}") ? Status.SUSPECT : decoded.status())
@@ -73,12 +73,12 @@ public final class SiteCopy {
     }
 
     /** Returns the id of a copy in a list in which another site has taken its own. */
-    public static String alias(Instance copy) {
+    public static String alias(ServiceInstance copy) {
         return Labels.of(copy.id() + "-" + copy.site());
     }
 
     /** Returns a copy under its {@link #alias}. It keeps its registered id. */
-    public static Instance renamed(Instance copy) {
+    public static ServiceInstance renamed(ServiceInstance copy) {
         ServiceAttributes attributes = copy.details().attributes();
         InstanceDetails details =
                 copy.details().withAttributes(attributes.withNames(attributes.name(), copy.registeredId()));

@@ -71,7 +71,7 @@ public record Split(Map<String, Integer> percents) {
     }
 
     /** Returns the tag whose share an instance takes part in, or {@link #REST}. */
-    public String partOf(Instance instance) {
+    public String partOf(ServiceInstance instance) {
         return percents.entrySet().stream()
                 .filter(part -> instance.hasTag(part.getKey()))
                 .min(Map.Entry.<String, Integer>comparingByValue().thenComparing(Map.Entry.comparingByKey()))

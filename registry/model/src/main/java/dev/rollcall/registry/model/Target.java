@@ -193,19 +193,19 @@ public record Target(
         return !site.isEmpty() || !zones.isEmpty() || !meta.isEmpty();
     }
 
-    /** Returns the matching instances in any status, each with the chosen port as its {@link Instance#port}. */
-    public List<Instance> select(List<Instance> instances) {
+    /** Returns the matching instances in any status, each with the chosen port as its {@link ServiceInstance#port}. */
+    public List<ServiceInstance> select(List<ServiceInstance> instances) {
         return instances.stream().filter(this::matches).map(this::atPort).toList();
     }
 
     /** Whether an instance matches, or will when its checks set their tags. */
-    public boolean maySelect(Instance instance) {
+    public boolean maySelect(ServiceInstance instance) {
         List<String> ofChecks = instance.details().attributes().checkTags();
         return matches(instance)
                 || tags.stream().anyMatch(tag -> ofChecks.stream().anyMatch(tag::equalsIgnoreCase));
     }
 
-    private boolean matches(Instance instance) {
+    private boolean matches(ServiceInstance instance) {
         // The text v1.2.web cannot tell two tags from one with a dot.
         return (tags.stream().allMatch(instance::hasTag) || instance.hasTag(String.join(".", tags)))
                 && (zones.isEmpty() || zones.contains(instance.zone()))
@@ -213,7 +213,7 @@ public record Target(
                 && (port.isEmpty() || portOf(instance) != null);
     }
 
-    private static boolean hasMeta(Instance instance, String pair) {
+    private static boolean hasMeta(ServiceInstance instance, String pair) {
         String[] parts = pair.split("=", 2);
         String value = instance.meta().get(parts[0]);
         return value != null && (parts.length == 1 || value.equals(parts[1]));
@@ -227,7 +227,7 @@ public record Target(
     }
 
     /** Returns the chosen port of an instance; null if it lacks that port, or none is chosen. */
-    private @Nullable Integer portOf(Instance instance) {
+    private @Nullable Integer portOf(ServiceInstance instance) {
         if (!isPortNumber(port)) {
             return instance.ports().get(port);
         }
@@ -235,7 +235,7 @@ public record Target(
         return instance.port() == number || instance.ports().containsValue(number) ? number : null;
     }
 
-    private Instance atPort(Instance instance) {
+    private ServiceInstance atPort(ServiceInstance instance) {
         Integer number = portOf(instance);
         return number == null
                 ? instance

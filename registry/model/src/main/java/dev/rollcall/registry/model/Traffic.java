@@ -20,17 +20,17 @@ final class Traffic {
      * Returns the instances of the best {@link Rank}, with the weights that give each part of a split its share. Parts without
      * such instances do not count.
      */
-    static List<Instance> endpoints(List<Instance> instances, Split split) {
+    static List<ServiceInstance> endpoints(List<ServiceInstance> instances, Split split) {
         Rank best = Rank.best(instances, split);
         if (best == Rank.NONE) {
             return List.of();
         }
-        List<Instance> healthy =
+        List<ServiceInstance> healthy =
                 instances.stream().filter(one -> Rank.of(one, split) == best).toList();
         if (split.isEmpty()) {
             return healthy;
         }
-        List<Instance> used = healthy.stream()
+        List<ServiceInstance> used = healthy.stream()
                 .filter(one -> split.percentOf(split.partOf(one)) > 0)
                 .toList();
         Map<String, Long> partWeights =
@@ -50,12 +50,12 @@ final class Traffic {
     }
 
     /** The total grows until rounding changes the smallest weight by half a percent, or the largest one reaches its limit. */
-    private static List<Instance> weighted(List<Instance> endpoints, double[] shares) {
+    private static List<ServiceInstance> weighted(List<ServiceInstance> endpoints, double[] shares) {
         DoubleSummaryStatistics range = Arrays.stream(shares).summaryStatistics();
         double total = Math.min(Math.max(SPLIT_TOTAL, 100 / range.getMin()), ServiceLimits.MAX_WEIGHT / range.getMax());
-        List<Instance> weighted = new ArrayList<>(shares.length);
+        List<ServiceInstance> weighted = new ArrayList<>(shares.length);
         for (int i = 0; i < shares.length; i++) {
-            Instance endpoint = endpoints.get(i);
+            ServiceInstance endpoint = endpoints.get(i);
             InstanceDetails details = endpoint.details();
             if (details.attributes().weights() != null) {
                 details = details.withAttributes(details.attributes().withWeights(null));
@@ -67,7 +67,7 @@ final class Traffic {
     }
 
     /** Returns the share of an instance relative to the others of its service, up to 65535; 0 if it is no endpoint. */
-    static int weightOf(Instance instance) {
+    static int weightOf(ServiceInstance instance) {
         // Records can have an invalid IPv6 address, which gateways reject.
         boolean reachable = instance.address().indexOf(':') < 0 || NetUtil.isValidIpV6Address(instance.address());
         if (!reachable

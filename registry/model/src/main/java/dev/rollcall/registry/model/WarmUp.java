@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The time over which a new or recovered instance rises to its weight, and how far it has come. The writer of the record stores a
- * reduced {@link Instance#weight}, so readers need not know about it. Progress is a number of steps, and depends on no clock.
+ * reduced {@link ServiceInstance#weight}, so readers need not know about it. Progress is a number of steps, and depends on no clock.
  *
  * @param seconds 0 for no warm-up
  * @param step 1 to {@link #STEPS} until the instance has its weight, then {@link #DONE}. A definition has {@link #DONE}
@@ -33,7 +33,7 @@ public record WarmUp(int seconds, int step, int fullWeight) {
         return time.isZero() ? NONE : new WarmUp((int) time.toSeconds(), DONE, 0);
     }
 
-    public static WarmUp of(Instance instance) {
+    public static WarmUp of(ServiceInstance instance) {
         return instance.details().attributes().warmUp();
     }
 
@@ -58,17 +58,17 @@ public record WarmUp(int seconds, int step, int fullWeight) {
     }
 
     /** Whether a warm-up has reduced the weight of an instance. */
-    public static boolean reduces(Instance instance) {
+    public static boolean reduces(ServiceInstance instance) {
         return of(instance).fullWeight > 0;
     }
 
     /** Returns the weight that an instance has without its warm-up. */
-    public static int fullWeightOf(Instance instance) {
+    public static int fullWeightOf(ServiceInstance instance) {
         return reduces(instance) ? of(instance).fullWeight : instance.weight();
     }
 
     /** Returns the step with which an instance continues after its stored record; null stands for none. */
-    public static int stepAfter(@Nullable Instance stored, int port, @Nullable String address) {
+    public static int stepAfter(@Nullable ServiceInstance stored, int port, @Nullable String address) {
         if (stored == null || stored.port() != port || !stored.address().equals(address)) {
             return FIRST;
         }
@@ -77,12 +77,13 @@ public record WarmUp(int seconds, int step, int fullWeight) {
     }
 
     /** Returns an instance at a step of its warm-up, if it has one. An endpoint gets 10, 30, 50, 70 or 90 % of its effective weight. */
-    public static Instance atStep(Instance instance, int step) {
+    public static ServiceInstance atStep(ServiceInstance instance, int step) {
         WarmUp given = of(instance);
         if (!given.isSet()) {
             return instance;
         }
-        Instance full = instance.toBuilder().weight(fullWeightOf(instance)).build();
+        ServiceInstance full =
+                instance.toBuilder().weight(fullWeightOf(instance)).build();
         boolean reduced = step < DONE && full.isEndpoint();
         ServiceAttributes attributes =
                 full.details().attributes().withWarmUp(new WarmUp(given.seconds, step, reduced ? full.weight() : 0));

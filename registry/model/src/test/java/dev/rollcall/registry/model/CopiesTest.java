@@ -38,7 +38,7 @@ class CopiesTest {
                     CheckDefinition.tcp("h:1").id("t").tag("primary").fall(2).build()),
             false,
             ATTRIBUTES);
-    private static final Instance INSTANCE = new Instance(
+    private static final ServiceInstance INSTANCE = new ServiceInstance(
             "name",
             "i1",
             "10.0.0.1",
@@ -142,7 +142,7 @@ class CopiesTest {
                         new JsonObject(DefinitionJson.encode(DEFINITION).encode())));
         assertEquals(
                 INSTANCE.withDetails(InstanceDetails.NONE.withAttributes(ATTRIBUTES)),
-                Instance.of(DEFINITION, INSTANCE.status(), INSTANCE.agent()));
+                ServiceInstance.of(DEFINITION, INSTANCE.status(), INSTANCE.agent()));
     }
 
     @Test
@@ -163,7 +163,7 @@ class CopiesTest {
 
     @Test
     void recordHasTheOpenPortOfACriticalInstanceButNotThatItIsKept() {
-        Instance kept = INSTANCE.withStatus(Status.CRITICAL)
+        ServiceInstance kept = INSTANCE.withStatus(Status.CRITICAL)
                 .withDetails(INSTANCE.details().withFailure(Failure.KEPT));
         String key = InstanceRecord.instanceKey("name", "i1");
         assertEquals(

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class InstanceRecordTest {
-    private static final Instance ORDERS_1 = Instance.builder(
+    private static final ServiceInstance ORDERS_1 = ServiceInstance.builder(
                     "orders", "orders-1", new AgentIdentity("n1", 1700000000000L))
             .address("10.0.0.7", 8080)
             .zone("a")
@@ -29,7 +29,7 @@ class InstanceRecordTest {
     /** External clients read this format, so it is spelled out. */
     @Test
     void gatewaysGetTheWeightOfTheCurrentStatus() {
-        Instance warning = Instance.builder("web", "a", new AgentIdentity("n1", 1))
+        ServiceInstance warning = ServiceInstance.builder("web", "a", new AgentIdentity("n1", 1))
                 .address("10.0.0.7", 80)
                 .status(Status.WARNING)
                 .weight(1_000)
@@ -67,7 +67,7 @@ class InstanceRecordTest {
 
     @Test
     void detailsAreOptionalFields() {
-        Instance critical = ORDERS_1.withStatus(Status.CRITICAL)
+        ServiceInstance critical = ORDERS_1.withStatus(Status.CRITICAL)
                 .withDetails(InstanceDetails.NONE
                         .withAttributes(ServiceAttributes.NONE.withNames("", "Orders_1"))
                         .withReason("http://10.0.0.7:8080/health: HTTP 503")
@@ -83,7 +83,7 @@ class InstanceRecordTest {
 
     @Test
     void addressOfAgentIsOptional() {
-        Instance located = ORDERS_1.withDetails(new InstanceDetails(
+        ServiceInstance located = ORDERS_1.withDetails(new InstanceDetails(
                 "",
                 List.of(),
                 ServiceAttributes.NONE,
@@ -100,7 +100,7 @@ class InstanceRecordTest {
 
     @Test
     void warningWeightOfConsulAppliesInStatusWarning() {
-        Instance weighted = ORDERS_1.withDetails(
+        ServiceInstance weighted = ORDERS_1.withDetails(
                 InstanceDetails.NONE.withAttributes(ServiceAttributes.NONE.withWeights(new StatusWeights(1, 3))));
 
         assertEquals(100, weighted.effectiveWeight());
@@ -162,7 +162,7 @@ class InstanceRecordTest {
     void readsUntidyRecordsOfOtherPrograms() {
         JsonObject fields =
                 new JsonObject("{'zone':null,'meta':{'a':null},'weight':4294967297,'users':[]}".replace('\'', '"'));
-        Instance read = InstanceRecord.decode(
+        ServiceInstance read = InstanceRecord.decode(
                 KEY, InstanceRecord.encode(ORDERS_1).mergeIn(fields).encode());
         assertEquals("", read.zone());
         assertEquals("", read.meta().get("a"));
@@ -215,7 +215,7 @@ class InstanceRecordTest {
         checks.forEach(check -> service.check(
                 CheckDefinition.tcp("h:1").id(check.id()).name(text + "nn").build()));
         ServiceDefinition definition = service.build();
-        Instance largest = Instance.of(definition, Status.CRITICAL, new AgentIdentity("n1", 1))
+        ServiceInstance largest = ServiceInstance.of(definition, Status.CRITICAL, new AgentIdentity("n1", 1))
                 .withDetails(InstanceDetails.NONE
                         .withReason("x".repeat(8_600))
                         .withChecks(checks)

@@ -16,10 +16,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SplitTest {
-    private final List<Instance> instances = new ArrayList<>();
+    private final List<ServiceInstance> instances = new ArrayList<>();
 
     private void add(Status status, int weight, String... tags) {
-        instances.add(Instance.builder("web", "i" + instances.size(), new AgentIdentity("n1", 1))
+        instances.add(ServiceInstance.builder("web", "i" + instances.size(), new AgentIdentity("n1", 1))
                 .address("10.0.0.1", 80)
                 .status(status)
                 .weight(weight)
@@ -29,7 +29,7 @@ class SplitTest {
 
     private Map<String, Integer> weights(Map<String, Integer> split) {
         return Traffic.endpoints(instances, new Split(split)).stream()
-                .collect(Collectors.toMap(Instance::id, Instance::effectiveWeight));
+                .collect(Collectors.toMap(ServiceInstance::id, ServiceInstance::effectiveWeight));
     }
 
     @Test
@@ -71,9 +71,10 @@ class SplitTest {
     }
 
     private void assertSmallWeights(Split split, boolean twoEvenParts) {
-        List<Instance> endpoints = Traffic.endpoints(instances, split);
+        List<ServiceInstance> endpoints = Traffic.endpoints(instances, split);
         List<String> parts = endpoints.stream().map(split::partOf).toList();
-        int[] large = endpoints.stream().mapToInt(Instance::effectiveWeight).toArray();
+        int[] large =
+                endpoints.stream().mapToInt(ServiceInstance::effectiveWeight).toArray();
         int[] small = SmallWeights.of(large, parts);
         String title = split + " " + Arrays.toString(large) + " " + Arrays.toString(small);
         if (small == null) {

@@ -39,7 +39,7 @@ class TargetTest {
 
     @Test
     void instanceHasToMeetAllConditions() {
-        Instance one = Instance.builder("db", "a", new AgentIdentity("n1", 1))
+        ServiceInstance one = ServiceInstance.builder("db", "a", new AgentIdentity("n1", 1))
                 .address("10.0.0.1", 80)
                 .zone("a")
                 .tags(List.of("Primary", "v2", "v2.1"))
@@ -48,7 +48,7 @@ class TargetTest {
                 .build();
         Function<String, List<Integer>> ports =
                 query -> Target.candidates("db?" + query).get(1).select(List.of(one)).stream()
-                        .map(Instance::port)
+                        .map(ServiceInstance::port)
                         .toList();
         assertEquals(List.of(80), ports.apply("tag=primary&tag=v2&zone=b&zone=a&meta=k=v=w&meta=k"));
         assertEquals(List.of(one), Target.candidates("v2.1.db").get(2).select(List.of(one)));

@@ -23,7 +23,7 @@ class TrafficTest {
         "100, 1, 3, 50, 50"
     })
     void weightWhileACheckWarns(int weight, int passing, int warning, int override, int expected) {
-        Instance instance = Instance.builder("web", "w1", new AgentIdentity("n1", 1))
+        ServiceInstance instance = ServiceInstance.builder("web", "w1", new AgentIdentity("n1", 1))
                 .address("10.0.0.1", 80)
                 .status(Status.WARNING)
                 .weight(weight)
@@ -35,7 +35,7 @@ class TrafficTest {
             instance = new InstanceOverride(Map.of(InstanceOverride.Part.WEIGHT, origin), override, List.of())
                     .applyTo(instance);
         }
-        Instance read = InstanceRecord.decode(
+        ServiceInstance read = InstanceRecord.decode(
                 InstanceRecord.instanceKey("web", "w1"),
                 InstanceRecord.encode(instance).encode());
 

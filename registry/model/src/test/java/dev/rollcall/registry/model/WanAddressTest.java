@@ -52,7 +52,7 @@ class WanAddressTest {
                 given,
                 DefinitionJson.decode(
                         new JsonObject(DefinitionJson.encode(given).encode())));
-        Instance instance = Instance.of(given.at("10.0.0.1"), Status.PASSING, new AgentIdentity("n1", 1));
+        ServiceInstance instance = ServiceInstance.of(given.at("10.0.0.1"), Status.PASSING, new AgentIdentity("n1", 1));
         String key = InstanceRecord.instanceKey("web", instance.id());
         assertEquals(
                 instance,

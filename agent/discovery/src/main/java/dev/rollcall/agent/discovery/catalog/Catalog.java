@@ -19,8 +19,8 @@ import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
@@ -303,7 +303,7 @@ public final class Catalog {
     }
 
     /** Finds the first matches among all instances. */
-    public Future<List<Instance>> search(InstanceSearch search) {
+    public Future<List<ServiceInstance>> search(InstanceSearch search) {
         if (!table.status().ready().succeeded()) {
             return Future.failedFuture(new NotLoadedException());
         }
@@ -315,7 +315,7 @@ public final class Catalog {
 
     /** Returns services among whose instances are all those of an agent. */
     public Future<List<ServiceView>> withInstancesOf(String agent) {
-        Function<Instance, ServiceView> alone = one -> ServiceView.of(one.service(), 0, List.of(one));
+        Function<ServiceInstance, ServiceView> alone = one -> ServiceView.of(one.service(), 0, List.of(one));
         return isLocal()
                 ? all().map(Selection::services)
                 : search(new InstanceSearch(InstanceSearch.By.AGENT, agent))
@@ -366,7 +366,7 @@ public final class Catalog {
     }
 
     /** Returns the services that have wanted instances, with only those. */
-    static List<ServiceView> select(List<ServiceView> services, Predicate<Instance> wanted) {
+    static List<ServiceView> select(List<ServiceView> services, Predicate<ServiceInstance> wanted) {
         return services.stream()
                 .map(view -> view.with(view.instances().stream().filter(wanted).toList()))
                 .filter(view -> !view.instances().isEmpty())
@@ -448,7 +448,7 @@ public final class Catalog {
     }
 
     /** Returns the memory of an indexed instance. The index copies its metadata, and keeps it after its deletion. */
-    private static long indexBytes(Instance instance) {
+    private static long indexBytes(ServiceInstance instance) {
         long values = (long) instance.tags().size() + instance.meta().size();
         long checks = instance.details().checks().size();
         long bytes = VALUE_BYTES * values + VALUE_BYTES * checks / 2;
@@ -504,7 +504,7 @@ public final class Catalog {
 
     /** A query, run on the catalog's thread. */
     private final class Search {
-        private final Expression<Instance> filter;
+        private final Expression<ServiceInstance> filter;
         private final @Nullable InstanceIndex index;
         private final Runnable deadline;
 
@@ -516,7 +516,7 @@ public final class Catalog {
 
         Selection all(TableSnapshot snapshot) {
             List<ServiceView> all = snapshot.services();
-            List<Instance> candidates = candidates(snapshot, all);
+            List<ServiceInstance> candidates = candidates(snapshot, all);
             List<ServiceView> services = new ArrayList<>();
             if (candidates == null) {
                 scanned.increment();
@@ -524,24 +524,24 @@ public final class Catalog {
             } else {
                 indexed.increment();
                 matching(candidates).stream()
-                        .sorted(Comparator.comparing(Instance::id))
-                        .collect(Collectors.groupingBy(Instance::service, TreeMap::new, Collectors.toList()))
+                        .sorted(Comparator.comparing(ServiceInstance::id))
+                        .collect(Collectors.groupingBy(ServiceInstance::service, TreeMap::new, Collectors.toList()))
                         .forEach((name, own) ->
                                 services.add(snapshot.service(name).with(own)));
             }
             return new Selection(services, snapshot.version(), snapshot.isIncomplete(), false);
         }
 
-        private List<Instance> matching(List<Instance> instances) {
+        private List<ServiceInstance> matching(List<ServiceInstance> instances) {
             return instances.stream().filter(this::matches).toList();
         }
 
-        boolean matches(Instance instance) {
+        boolean matches(ServiceInstance instance) {
             return filter.test(instance, deadline);
         }
 
         /** Returns the candidates selected by the index; null if all instances have to be tested. */
-        private @Nullable List<Instance> candidates(TableSnapshot snapshot, List<ServiceView> all) {
+        private @Nullable List<ServiceInstance> candidates(TableSnapshot snapshot, List<ServiceView> all) {
             if (index == null) {
                 return null;
             }
@@ -549,14 +549,14 @@ public final class Catalog {
                 updateLater();
                 return null;
             }
-            Expression<Instance> expression = index.indexed(filter);
+            Expression<ServiceInstance> expression = index.indexed(filter);
             return expression != null && (index.size() <= SMALL_INDEX || isSelective(expression, all, index.size()))
                     ? index.find(expression)
                     : null;
         }
 
         /** Whether the expression matches only few instances of an evenly spaced sample. */
-        private boolean isSelective(Expression<Instance> expression, List<ServiceView> all, int size) {
+        private boolean isSelective(Expression<ServiceInstance> expression, List<ServiceView> all, int size) {
             int step = size / SAMPLE;
             int skipped = 0;
             int matches = 0;

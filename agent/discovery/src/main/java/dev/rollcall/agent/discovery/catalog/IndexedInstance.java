@@ -1,20 +1,20 @@
 package dev.rollcall.agent.discovery.catalog;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
 /** Value of the Hazelcast map. Hazelcast reads the indexed attributes through its getters. */
 public final class IndexedInstance {
-    private final Instance instance;
+    private final ServiceInstance instance;
 
-    public IndexedInstance(Instance instance) {
+    public IndexedInstance(ServiceInstance instance) {
         this.instance = instance;
     }
 
     /** Returns the key in the map. */
-    public static String key(Instance instance) {
+    public static String key(ServiceInstance instance) {
         return instance.service() + "/" + instance.id();
     }
 
@@ -26,7 +26,7 @@ public final class IndexedInstance {
         return key + "=" + value;
     }
 
-    public Instance instance() {
+    public ServiceInstance instance() {
         return instance;
     }
 

@@ -2,7 +2,7 @@ package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.registry.core.table.TableSnapshot;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +27,13 @@ public interface InstanceIndex {
 
     /** Returns the part of a filter that the index can evaluate; null if there is none. */
     @Nullable
-    Expression<Instance> indexed(Expression<Instance> filter);
+    Expression<ServiceInstance> indexed(Expression<ServiceInstance> filter);
 
     /**
      * Returns a superset of the instances that match an expression of {@link #indexed}, in no particular
      * order.
      */
-    List<Instance> find(Expression<Instance> expression);
+    List<ServiceInstance> find(Expression<ServiceInstance> expression);
 
     void close();
 }

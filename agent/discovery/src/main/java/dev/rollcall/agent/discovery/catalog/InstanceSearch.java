@@ -2,7 +2,7 @@ package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.BudgetShares;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,7 +34,7 @@ public record InstanceSearch(By by, String value) {
         return by != By.ADDRESS || value.contains(":") || stored.contains(value);
     }
 
-    private boolean matches(Instance instance) {
+    private boolean matches(ServiceInstance instance) {
         return switch (by) {
             case ADDRESS ->
                 instance.address().equals(value)
@@ -51,13 +51,13 @@ public record InstanceSearch(By by, String value) {
 
     /** Collects the first matches, up to the limits. Any record can claim an address or an agent, so the largest service gives way. */
     final class Matches {
-        final List<Instance> found = new ArrayList<>();
+        final List<ServiceInstance> found = new ArrayList<>();
         long bytes;
         private final BudgetShares shares = new BudgetShares();
 
         Matches add(List<ServiceView> services) {
             for (ServiceView service : services) {
-                for (Instance instance : service.instances()) {
+                for (ServiceInstance instance : service.instances()) {
                     if (by == By.TAG && !found.isEmpty()) {
                         return this;
                     }
@@ -70,20 +70,20 @@ public record InstanceSearch(By by, String value) {
             return this;
         }
 
-        private boolean makeRoomFor(Instance instance) {
+        private boolean makeRoomFor(ServiceInstance instance) {
             long size = instance.heapBytes();
             while (found.size() >= MAX_INSTANCES || bytes > MAX_BYTES) {
                 String larger = shares.givingWayTo(instance.service(), size);
                 if (larger == null) {
                     return false;
                 }
-                int last = found.stream().map(Instance::service).toList().lastIndexOf(larger);
+                int last = found.stream().map(ServiceInstance::service).toList().lastIndexOf(larger);
                 count(found.remove(last), -1);
             }
             return true;
         }
 
-        private void count(Instance instance, int sign) {
+        private void count(ServiceInstance instance, int sign) {
             long size = sign * instance.heapBytes();
             bytes += size;
             shares.add(instance.service(), size);

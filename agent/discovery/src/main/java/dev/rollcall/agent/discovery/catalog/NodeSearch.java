@@ -6,10 +6,10 @@ import dev.rollcall.registry.core.agents.NodeList;
 import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -43,7 +43,7 @@ final class NodeSearch implements NameCatalog {
     private final Map<String, Answer> kept = new HashMap<>();
     private int running;
 
-    private record Answer(Future<List<Instance>> node, long askedNanos) {}
+    private record Answer(Future<List<ServiceInstance>> node, long askedNanos) {}
 
     NodeSearch(AllServices table, Catalog catalog, NodeList nodes, VoterClient voter, EventLoop loop) {
         this.table = table;
@@ -55,7 +55,7 @@ final class NodeSearch implements NameCatalog {
     }
 
     @Override
-    public Future<List<Instance>> at(String address) {
+    public Future<List<ServiceInstance>> at(String address) {
         if (catalog.isLocal() || table.status().isOutdated()) {
             return local.at(address);
         }
@@ -73,7 +73,7 @@ final class NodeSearch implements NameCatalog {
 
     /** If none responds, the cause may be their published URLs. */
     @Override
-    public Future<List<Instance>> servers() {
+    public Future<List<ServiceInstance>> servers() {
         return nodes.servers()
                 .map(all -> all.stream()
                         .filter(server -> server.responds() || all.stream().noneMatch(Nodes.Server::responds))
@@ -82,11 +82,11 @@ final class NodeSearch implements NameCatalog {
     }
 
     @Override
-    public Future<List<Instance>> node(String name) {
+    public Future<List<ServiceInstance>> node(String name) {
         return catalog.isLocal() ? find(name) : loop.call(() -> remote(name));
     }
 
-    private Future<List<Instance>> find(String name) {
+    private Future<List<ServiceInstance>> find(String name) {
         return nodes.read().compose(all -> {
             Nodes.Host host = all.byName().get(name);
             return host != null && !host.address().isEmpty()
@@ -97,7 +97,7 @@ final class NodeSearch implements NameCatalog {
         });
     }
 
-    private Future<List<Instance>> remote(String name) {
+    private Future<List<ServiceInstance>> remote(String name) {
         long now = loop.nanoTime();
         Answer known = kept.get(name);
         if (known != null && now - known.askedNanos() < KEPT_NANOS) {
@@ -110,14 +110,14 @@ final class NodeSearch implements NameCatalog {
             kept.clear();
         }
         running++;
-        Future<List<Instance>> node = loop.withTimeout(TIMEOUT_MS, ask(name))
+        Future<List<ServiceInstance>> node = loop.withTimeout(TIMEOUT_MS, ask(name))
                 .andThen(done -> running--)
                 .recover(noVoter -> find(name));
         kept.put(name, new Answer(node, now));
         return node;
     }
 
-    private Future<List<Instance>> ask(String name) {
+    private Future<List<ServiceInstance>> ask(String name) {
         // The filter leaves out the services.
         String uri = "/v1/catalog/node/"
                 + URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20") + "?filter=ID+is+empty";
@@ -135,16 +135,16 @@ final class NodeSearch implements NameCatalog {
                 });
     }
 
-    private static List<Instance> instance(Instance onNode) {
+    private static List<ServiceInstance> instance(ServiceInstance onNode) {
         InstanceDetails details = onNode.details();
         String address = details.agentAddress().isEmpty() ? onNode.address() : details.agentAddress();
         return instance(address, NodeState.decode(details.node()).meta());
     }
 
-    private static List<Instance> instance(String address, Map<String, String> meta) {
+    private static List<ServiceInstance> instance(String address, Map<String, String> meta) {
         return address.isEmpty()
                 ? List.of()
-                : List.of(Instance.builder("node", "node", new AgentIdentity("node", 0))
+                : List.of(ServiceInstance.builder("node", "node", new AgentIdentity("node", 0))
                         .address(address, 0)
                         .meta(meta)
                         .build());

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.transport.http.request.VoterClient;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -33,13 +33,13 @@ final class RemoteSearches {
     private final EventLoop loop;
     private final Scans scans;
     private final VoterClient voter;
-    private final Map<InstanceSearch, Promise<List<Instance>>> waiting = new LinkedHashMap<>();
+    private final Map<InstanceSearch, Promise<List<ServiceInstance>>> waiting = new LinkedHashMap<>();
     private final Map<InstanceSearch, Answer> kept = new HashMap<>();
     private long keptBytes;
     private int callers;
     private boolean running;
 
-    private record Answer(List<Instance> instances, long untilNanos) {}
+    private record Answer(List<ServiceInstance> instances, long untilNanos) {}
 
     RemoteSearches(EventLoop loop, Scans scans, VoterClient voter) {
         this.loop = loop;
@@ -48,7 +48,7 @@ final class RemoteSearches {
     }
 
     /** Thread-safe. */
-    Future<List<Instance>> find(InstanceSearch search) {
+    Future<List<ServiceInstance>> find(InstanceSearch search) {
         return loop.call(() -> {
             Answer known = kept.get(search);
             if (known != null && known.untilNanos() - loop.nanoTime() > 0) {
@@ -58,7 +58,7 @@ final class RemoteSearches {
                 throw new CatalogException("too many searches (limit " + MAX_WAITING + "): try again later");
             }
             callers++;
-            Future<List<Instance>> found =
+            Future<List<ServiceInstance>> found =
                     waiting.computeIfAbsent(search, first -> Promise.promise()).future();
             next();
             return found.andThen(ended -> callers--);
@@ -71,7 +71,7 @@ final class RemoteSearches {
         }
         running = true;
         long startNanos = loop.nanoTime();
-        Map<InstanceSearch, Promise<List<Instance>>> batch = new HashMap<>();
+        Map<InstanceSearch, Promise<List<ServiceInstance>>> batch = new HashMap<>();
         InstanceSearch first = waiting.keySet().iterator().next();
         batch.put(first, waiting.remove(first));
         ask(first)
@@ -89,10 +89,10 @@ final class RemoteSearches {
                 }));
     }
 
-    private List<Instance> keep(InstanceSearch search, List<Instance> found, long startNanos) {
+    private List<ServiceInstance> keep(InstanceSearch search, List<ServiceInstance> found, long startNanos) {
         if (search.by() != InstanceSearch.By.AGENT) {
-            keptBytes +=
-                    ANSWER_BYTES + found.stream().mapToLong(Instance::heapBytes).sum();
+            keptBytes += ANSWER_BYTES
+                    + found.stream().mapToLong(ServiceInstance::heapBytes).sum();
             if (keptBytes > InstanceSearch.MAX_BYTES) {
                 kept.clear();
                 keptBytes = 0;
@@ -103,7 +103,7 @@ final class RemoteSearches {
         return found;
     }
 
-    private Future<List<Instance>> ask(InstanceSearch search) {
+    private Future<List<ServiceInstance>> ask(InstanceSearch search) {
         String uri = VoterClient.SEARCH_PATH + "?" + search.by().parameter() + "="
                 + URLEncoder.encode(search.value(), StandardCharsets.UTF_8);
         return loop.withTimeout(TIMEOUT_MS, voter.get(uri, TIMEOUT_MS))
@@ -113,15 +113,15 @@ final class RemoteSearches {
     }
 
     /** No stored record has the status of a suspect. */
-    private static Instance decode(JsonObject json) {
+    private static ServiceInstance decode(JsonObject json) {
         boolean suspect = Status.SUSPECT.text().equals(json.getString("status"));
         String key = InstanceRecord.instanceKey(json.getString("service"), json.getString("id"));
-        Instance instance =
+        ServiceInstance instance =
                 InstanceRecord.decode(key, (suspect ? json.put("status", Status.PASSING.text()) : json).encode());
         return suspect ? instance.withStatus(Status.SUSPECT) : instance;
     }
 
-    private Future<Map<InstanceSearch, List<Instance>>> scan(List<InstanceSearch> searches) {
+    private Future<Map<InstanceSearch, List<ServiceInstance>>> scan(List<InstanceSearch> searches) {
         Map<InstanceSearch, InstanceSearch.Matches> matches = new HashMap<>();
         searches.forEach(search -> matches.put(search, search.new Matches()));
         return scans.forEach(stored -> searches.stream().anyMatch(search -> search.mayMatch(stored)), page -> {

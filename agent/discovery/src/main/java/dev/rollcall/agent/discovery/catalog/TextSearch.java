@@ -2,7 +2,7 @@ package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Locale;
@@ -48,7 +48,7 @@ public final class TextSearch {
     }
 
     /** The web page has the same rule for the instances of one service. */
-    private boolean matches(Instance instance, Runnable deadline) {
+    private boolean matches(ServiceInstance instance, Runnable deadline) {
         deadline.run();
         StringJoiner text = new StringJoiner(" ");
         text.add(instance.service()).add(instance.id());

@@ -8,8 +8,8 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -113,8 +113,9 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
 
         /** A service can continue on the next page. */
         private void add(ServiceView part, Map<String, ServiceView> into) {
-            scannedBytes +=
-                    part.instances().stream().mapToLong(Instance::heapBytes).sum();
+            scannedBytes += part.instances().stream()
+                    .mapToLong(ServiceInstance::heapBytes)
+                    .sum();
             catalog.scans().requireRoom(scannedBytes);
             into.merge(
                     part.name(),
@@ -142,7 +143,7 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
             }
             Stream<String> ofInstances = local.values().stream()
                     .flatMap(view -> view.instances().stream())
-                    .map(Instance::zone);
+                    .map(ServiceInstance::zone);
             List<String> zones = Stream.concat(agents.stream().map(AgentRecord::zone), ofInstances)
                     .filter(zone -> !zone.isEmpty())
                     .distinct()
@@ -165,8 +166,8 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
 
         /** Copies are probed only while they are in use. The expected case is that they respond, and the worst case lacks them. */
         private static ServiceView behindLostLink(ServiceView copies) {
-            List<Instance> doubted = new ArrayList<>();
-            for (Instance copy : copies.instances()) {
+            List<ServiceInstance> doubted = new ArrayList<>();
+            for (ServiceInstance copy : copies.instances()) {
                 InstanceDetails details = copy.details();
                 Doubt.Reach probed = details.doubt().reach();
                 Doubt doubt = new Doubt(Doubt.Reason.LINK_LOST, probed.hasFailed() ? probed : Doubt.Reach.REACHED);

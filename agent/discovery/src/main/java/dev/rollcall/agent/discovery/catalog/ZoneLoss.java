@@ -4,9 +4,9 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.ranks.Ranks;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
     /** Returns the lists that would change or be empty, among those of a service and of the tags in its rules. */
     public List<Effect> effects(ServiceView local, Failover rule, Map<String, ServiceView> copies) {
         ServiceView left = only(local, one -> !zones.contains(one.zone()));
-        Predicate<Instance> isSafe = one -> riskOf(one).isEmpty();
+        Predicate<ServiceInstance> isSafe = one -> riskOf(one).isEmpty();
         Map<String, ServiceView> safeCopies = new HashMap<>(copies);
         safeCopies.replaceAll((site, view) -> only(view, isSafe));
         ServiceView whole = only(local, one -> true).failingOver(rule, copies);
@@ -81,7 +81,7 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
         return effects;
     }
 
-    private static ServiceView only(ServiceView view, Predicate<Instance> kept) {
+    private static ServiceView only(ServiceView view, Predicate<ServiceInstance> kept) {
         return ServiceView.of(
                 view.name(),
                 view.index(),
@@ -99,14 +99,14 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
     }
 
     private static Result result(ServiceView ranked, Target target, Map<String, ServiceView> copies) {
-        List<Instance> endpoints = ranked.select(target).endpoints();
+        List<ServiceInstance> endpoints = ranked.select(target).endpoints();
         List<String> sites = endpoints.stream()
-                .map(Instance::site)
+                .map(ServiceInstance::site)
                 .filter(site -> !site.isEmpty())
                 .distinct()
                 .sorted()
                 .toList();
-        Predicate<Instance> isUsable = one -> {
+        Predicate<ServiceInstance> isUsable = one -> {
             ServiceView offer = copies.getOrDefault(one.site(), ranked).with(List.of(one));
             return one.status() != Status.CRITICAL && offer.rankIn(ranked, target.tags()) == Rank.USABLE;
         };
@@ -125,7 +125,7 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
                 .toList();
     }
 
-    private Optional<Risk> riskOf(Instance instance) {
+    private Optional<Risk> riskOf(ServiceInstance instance) {
         if (instance.status() == Status.SUSPECT) {
             return Optional.of(Risk.SUSPECT);
         }

@@ -6,8 +6,8 @@ import dev.rollcall.registry.core.register.LocalChecks;
 import dev.rollcall.registry.core.register.LocalNode;
 import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import java.util.List;
@@ -46,21 +46,22 @@ public final class CheckRegistrar {
 
     /** Removes the caller's checks with this id. */
     public Future<Void> remove(Permit permit, String id) {
-        Function<Instance, Future<Void>> ofInstance =
+        Function<ServiceInstance, Future<Void>> ofInstance =
                 one -> checks.removeCheck(one.service(), one.id(), id, permit.user());
         return withCheck(permit, id, own -> own.removeCheck(id), ofInstance);
     }
 
     /** Sets the status of the caller's TTL checks with this id. */
     public Future<Void> report(Permit permit, String id, Status status, String output) {
-        Function<Instance, Future<Void>> ofInstance = one -> checks.report(one.service(), one.id(), id, status, output);
+        Function<ServiceInstance, Future<Void>> ofInstance =
+                one -> checks.report(one.service(), one.id(), id, status, output);
         return withCheck(permit, id, own -> own.report(id, status, output), ofInstance);
     }
 
     /** Sets the status of a TTL check of one instance. */
-    public Future<Instance> report(
+    public Future<ServiceInstance> report(
             Permit permit, String service, String instance, String id, Status status, String output) {
-        Future<Instance> target = finder.local(permit, service, instance);
+        Future<ServiceInstance> target = finder.local(permit, service, instance);
         return table.change(target, one -> checks.report(one.service(), one.id(), id, status, output));
     }
 
@@ -78,7 +79,7 @@ public final class CheckRegistrar {
             Permit permit,
             String id,
             Function<LocalNode, Future<Void>> ofNode,
-            Function<Instance, Future<Void>> change) {
+            Function<ServiceInstance, Future<Void>> change) {
         if (node.state().checks().stream().noneMatch(check -> check.id().equals(id) && !check.isMaintenance())) {
             return withCheck(permit, id, change);
         }
@@ -90,10 +91,10 @@ public final class CheckRegistrar {
                                 .compose(owner -> owner ? changeNode(permit, ofNode) : Future.succeededFuture()));
     }
 
-    private Future<Void> withCheck(Permit permit, String id, Function<Instance, Future<Void>> change) {
+    private Future<Void> withCheck(Permit permit, String id, Function<ServiceInstance, Future<Void>> change) {
         Future<List<LocalService>> owned = byCheck.apply(id).compose(all -> permit.requireAny(all, LocalViews::name));
         return owned.compose(all -> {
-            List<Future<Instance>> changes = LocalViews.ownersOfId(all).stream()
+            List<Future<ServiceInstance>> changes = LocalViews.ownersOfId(all).stream()
                     .map(service -> table.change(Future.succeededFuture(service.instance()), change))
                     .toList();
             if (changes.isEmpty()) {

@@ -15,10 +15,10 @@ import dev.rollcall.registry.core.register.external.ExternalServices.Entry;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import java.util.List;
@@ -74,7 +74,7 @@ public final class ExternalRegistrar {
     }
 
     /** Registers a service without a node, or replaces its definition. */
-    public Future<Instance> register(Permit permit, ServiceDefinition given) {
+    public Future<ServiceInstance> register(Permit permit, ServiceDefinition given) {
         return permit.require(List.of(given.name()))
                 .compose(owner -> site.admit(given.name()))
                 .compose(admitted ->
@@ -82,7 +82,7 @@ public final class ExternalRegistrar {
     }
 
     /** Two addresses or ports can have the same default id. The second one gets another id, and keeps it. */
-    private Future<Instance> putWithDerivedId(Permit permit, ServiceDefinition given) {
+    private Future<ServiceInstance> putWithDerivedId(Permit permit, ServiceDefinition given) {
         String id = given.distinctId("");
         ServiceDefinition distinct = given.toBuilder().id(id).build();
         Predicate<ServiceDefinition> same = earlier -> earlier.distinctId("").equals(id);
@@ -94,7 +94,7 @@ public final class ExternalRegistrar {
 
     private static final class IdTaken extends RuntimeException {}
 
-    private Future<Instance> put(Permit permit, ServiceDefinition given, Predicate<ServiceDefinition> replaces) {
+    private Future<ServiceInstance> put(Permit permit, ServiceDefinition given, Predicate<ServiceDefinition> replaces) {
         ExternalService service = new ExternalService(given, ExternalService.DEFAULT_NODE, "", permit.userOrAgent());
         Function<@Nullable ExternalService, ExternalService> define = earlier -> {
             if (earlier != null && !replaces.test(earlier.definition())) {
@@ -178,7 +178,7 @@ public final class ExternalRegistrar {
                     .map(any -> any.map(one -> new ExternalNode(one.node(), one.nodeAddress(), one.nodeState())));
         }
 
-        private Future<Instance> define(String service, String id, ExternalNode host, List<Entry> replaced) {
+        private Future<ServiceInstance> define(String service, String id, ExternalNode host, List<Entry> replaced) {
             return read(replaced.stream().findFirst()).compose(former -> {
                 Function<@Nullable ExternalService, ExternalService> define =
                         stored -> placed(id, host, stored == null ? former : Optional.of(stored));

@@ -5,8 +5,8 @@ import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.SiteGuard;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -24,32 +24,33 @@ public final class HeartbeatRegistrar {
 
     /** See {@link HeartbeatInstances#register}. */
     public Future<Void> register(
-            Permit permit, Instance given, Predicate<Instance> isOutdated, OverrideChange initial) {
-        Instance named = given.withDetails(given.details().withUsers(InstanceUsers.of(permit.userOrAgent(), "")));
+            Permit permit, ServiceInstance given, Predicate<ServiceInstance> isOutdated, OverrideChange initial) {
+        ServiceInstance named =
+                given.withDetails(given.details().withUsers(InstanceUsers.of(permit.userOrAgent(), "")));
         return permit.register(
                 given.service(),
                 () -> site.admit(given.service()).compose(admitted -> instances.register(named, isOutdated, initial)));
     }
 
     /** See {@link HeartbeatInstances#heartbeat}. */
-    public Future<Boolean> heartbeat(Permit permit, String name, String id, Predicate<Instance> isCurrent) {
+    public Future<Boolean> heartbeat(Permit permit, String name, String id, Predicate<ServiceInstance> isCurrent) {
         String service = Labels.of(name);
         return permit.register(service, () -> instances.heartbeat(service, Labels.of(id), isCurrent));
     }
 
     /** See {@link HeartbeatInstances#change}. */
-    public Future<Void> change(Permit permit, String name, String id, UnaryOperator<Instance> change) {
+    public Future<Void> change(Permit permit, String name, String id, UnaryOperator<ServiceInstance> change) {
         String service = Labels.of(name);
         InstanceUsers users = InstanceUsers.of(permit.userOrAgent(), "");
-        UnaryOperator<Instance> named = stored -> {
-            Instance changed = change.apply(stored);
+        UnaryOperator<ServiceInstance> named = stored -> {
+            ServiceInstance changed = change.apply(stored);
             return changed.withDetails(changed.details().withUsers(users));
         };
         return permit.register(service, () -> instances.change(service, Labels.of(id), named));
     }
 
     /** See {@link HeartbeatInstances#deregister}. */
-    public Future<Void> deregister(Permit permit, String name, String id, Predicate<Instance> isMeant) {
+    public Future<Void> deregister(Permit permit, String name, String id, Predicate<ServiceInstance> isMeant) {
         String service = Labels.of(name);
         return permit.register(
                 service, () -> instances.deregister(service, Labels.of(id), isMeant, permit.userOrAgent()));

@@ -7,7 +7,7 @@ import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.register.LocalInstances;
 import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.core.table.Lookup;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +38,7 @@ final class InstanceFinder {
     }
 
     /** @param service null to find an instance of any service, by its exact registered id or by {@code service/id} */
-    Future<Instance> local(Permit permit, @Nullable String service, String id) {
+    Future<ServiceInstance> local(Permit permit, @Nullable String service, String id) {
         if (service == null) {
             return withId(id)
                     .map(found -> found.stream()
@@ -68,7 +68,7 @@ final class InstanceFinder {
         return new RejectedException(404, "Unknown " + kind + " ID \"" + id + "\". " + advice);
     }
 
-    private static Instance ofAnyService(List<LocalService> found, String id) {
+    private static ServiceInstance ofAnyService(List<LocalService> found, String id) {
         if (found.isEmpty()) {
             throw unknownId("service", id);
         }
@@ -87,11 +87,11 @@ final class InstanceFinder {
                                 .otherwise(own)
                                 .map(all -> choose(all, id)
                                         .or(() -> choose(own, id))
-                                        .map(Instance::id)
+                                        .map(ServiceInstance::id)
                                         .orElse(Labels.of(id))));
     }
 
-    private Future<List<Instance>> ofService(Permit permit, String service, String id) {
+    private Future<List<ServiceInstance>> ofService(Permit permit, String service, String id) {
         return permit.require(List.of(service))
                 .compose(owner -> withId(id))
                 .map(found -> found.stream()
@@ -101,14 +101,14 @@ final class InstanceFinder {
     }
 
     /** A label counts before registered ids, which several agents can share. */
-    private static Optional<Instance> choose(List<Instance> instances, String id) {
+    private static Optional<ServiceInstance> choose(List<ServiceInstance> instances, String id) {
         return single(instances.stream().filter(one -> one.id().equalsIgnoreCase(id)), id)
                 .or(() -> single(
                         instances.stream().filter(one -> one.registeredId().equalsIgnoreCase(id)), id));
     }
 
-    private static Optional<Instance> single(Stream<Instance> matches, String id) {
-        List<Instance> found = matches.limit(MAX_CHOICES).toList();
+    private static Optional<ServiceInstance> single(Stream<ServiceInstance> matches, String id) {
+        List<ServiceInstance> found = matches.limit(MAX_CHOICES).toList();
         if (found.size() > 1) {
             List<String> choices = found.stream()
                     .map(one -> one.registeredName() + "/" + one.id() + " at "

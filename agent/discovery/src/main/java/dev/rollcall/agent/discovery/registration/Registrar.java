@@ -21,11 +21,11 @@ import dev.rollcall.registry.core.register.StoreWriter;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ReadBarrier;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.StatusWeights;
 import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.Future;
@@ -142,10 +142,10 @@ public final class Registrar {
      * @param keepChecks see {@link LocalRegistrar#register} and {@link #merged}
      * @return empty if another request has deregistered the instance meanwhile
      */
-    public Future<Optional<Instance>> register(
+    public Future<Optional<ServiceInstance>> register(
             Permit permit, ServiceDefinition given, IdScope scope, boolean keepChecks) {
         CallerHost caller = CallerHost.of(permit);
-        Function<List<LocalService>, Future<Optional<Instance>>> register = same -> {
+        Function<List<LocalService>, Future<Optional<ServiceInstance>>> register = same -> {
             ServiceDefinition placed = caller.place(given);
             var definition = withDefaults(withId(keepChecks ? merged(placed, same) : placed, scope, same), zone);
             List<LocalService> replaced = replacedBy(definition, same);
@@ -162,7 +162,7 @@ public final class Registrar {
     private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
         ServiceDefinition.Builder merged = given.toBuilder();
         for (LocalService same : sameId) {
-            Instance earlier = same.instance();
+            ServiceInstance earlier = same.instance();
             if (LocalViews.sharesIds(same) && earlier.service().equals(given.name())) {
                 merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()));
                 if (!given.attributes().warmUp().isSet()) {
@@ -186,16 +186,17 @@ public final class Registrar {
         String id = given.registeredId();
         String ofService = Labels.of(id);
         Supplier<String> ofAgent = () -> Labels.ofInstance(id, agent);
-        Optional<Instance> earlier = same.stream()
+        Optional<ServiceInstance> earlier = same.stream()
                 .map(LocalService::instance)
                 .filter(one -> one.service().equals(given.name()))
                 .filter(one -> one.id().equals(ofService) || one.id().equals(ofAgent.get()))
                 .findFirst();
-        String label = earlier.map(Instance::id).orElseGet(() -> scope == IdScope.AGENT ? ofAgent.get() : ofService);
-        String registeredId = earlier.map(Instance::registeredId)
+        String label =
+                earlier.map(ServiceInstance::id).orElseGet(() -> scope == IdScope.AGENT ? ofAgent.get() : ofService);
+        String registeredId = earlier.map(ServiceInstance::registeredId)
                 .filter(Predicate.not(id::equalsIgnoreCase))
                 .orElse(id);
-        String name = earlier.map(Instance::registeredName)
+        String name = earlier.map(ServiceInstance::registeredName)
                 .filter(known -> given.attributes().name().isEmpty() && !known.equalsIgnoreCase(given.name()))
                 .orElse(given.attributes().name());
         return given.toBuilder()
@@ -216,7 +217,7 @@ public final class Registrar {
                 .toList();
     }
 
-    private Future<Optional<Instance>> write(
+    private Future<Optional<ServiceInstance>> write(
             Permit permit, ServiceDefinition definition, boolean keepChecks, List<LocalService> replaced) {
         replaced.forEach(Registrar::requireNotConfigured);
         String name = definition.name();
@@ -241,7 +242,7 @@ public final class Registrar {
     }
 
     /** In the scope of an agent, only agents with one name conflict. The caller cannot correct that, so its instance waits. */
-    private static Instance requireOwned(LocalService written, ServiceDefinition definition) {
+    private static ServiceInstance requireOwned(LocalService written, ServiceDefinition definition) {
         if (written.state() == RegistrationState.CONFLICT && scopeOf(definition) == IdScope.SERVICE) {
             String taken = "another agent or an external service has the id " + definition.registeredId();
             String nat = written.ownAddress() || definition.id() != null
@@ -289,7 +290,7 @@ public final class Registrar {
     }
 
     /** Deregisters an instance of this agent and returns it. If the service is null, the id alone names the instance. */
-    public Future<Instance> deregister(Permit permit, @Nullable String service, String id) {
+    public Future<ServiceInstance> deregister(Permit permit, @Nullable String service, String id) {
         return table.change(finder.local(permit, service, id), one -> remove(permit, one.service(), one.id()));
     }
 
@@ -336,7 +337,7 @@ public final class Registrar {
     }
 
     /** Starts or ends the maintenance mode of an instance of this agent. */
-    public Future<Instance> setMaintenance(Permit permit, String id, boolean enable, String reason) {
+    public Future<ServiceInstance> setMaintenance(Permit permit, String id, boolean enable, String reason) {
         return table.change(
                 finder.local(permit, null, id),
                 one -> local.modes().setMaintenance(one.service(), one.id(), enable, reason, permit.user()));
@@ -383,14 +384,15 @@ public final class Registrar {
     }
 
     /** Changes the override of any instance, and optionally waits for the drain delay of its agent, or of this one if it has none. */
-    public Future<Instance> override(Permit permit, String name, String id, OverrideChange change, boolean wait) {
+    public Future<ServiceInstance> override(
+            Permit permit, String name, String id, OverrideChange change, boolean wait) {
         String service = Labels.of(name);
         StoreWriter writer = permit.writer(service);
         return finder.label(permit, service, id)
                 .compose(label -> local.instances()
                         .find(service, label)
                         .compose(own -> own.isPresent()
-                                ? Future.succeededFuture(Optional.<Instance>empty())
+                                ? Future.succeededFuture(Optional.<ServiceInstance>empty())
                                 : heartbeats.override(service, label, change, writer))
                         .compose(changed -> {
                             if (changed.isPresent()) {

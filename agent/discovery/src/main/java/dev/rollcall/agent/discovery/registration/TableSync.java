@@ -7,7 +7,7 @@ import dev.rollcall.registry.core.register.UnknownServiceException;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ReadBarrier;
 import dev.rollcall.registry.core.table.records.Freshness;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.function.Function;
 
@@ -28,7 +28,7 @@ record TableSync(LocalInstances instances, Lookup table, ReadBarrier barrier) {
     }
 
     /** Changes an instance and waits like {@link #await}. Returns the instance as it was found. */
-    Future<Instance> change(Future<Instance> target, Function<Instance, Future<Void>> change) {
+    Future<ServiceInstance> change(Future<ServiceInstance> target, Function<ServiceInstance, Future<Void>> change) {
         return target.compose(one -> change.apply(one)
                 .compose(done -> await(one.service(), one.id()))
                 .map(one));

@@ -13,7 +13,7 @@ import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.registry.core.imports.sites.SiteImporters;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteLink;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -60,7 +60,7 @@ public record SiteConnector(Vertx vertx) {
     }
 
     /** A loopback address counts only if the whole site runs on this host. Behind a tunnel, its agents have other addresses. */
-    private static boolean isReachable(Instance instance, boolean onThisHost) {
+    private static boolean isReachable(ServiceInstance instance, boolean onThisHost) {
         String address = instance.address();
         String agent = instance.details().agentAddress();
         boolean ofItsHost = HostAddress.isLoopback(address) || address.equals("0.0.0.0") || address.equals("::");

@@ -4,7 +4,7 @@ import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Filter;
 import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public final class CatalogBenchmark {
         int count = Integer.parseInt(args[0]);
         PrintStream out = System.out;
         Vertx vertx = Vertx.vertx();
-        List<Instance> instances = new ArrayList<>();
+        List<ServiceInstance> instances = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             instances.add(instance(i, count / PER_SERVICE));
         }
@@ -74,8 +74,8 @@ public final class CatalogBenchmark {
                 ManagementFactory.getThreadMXBean().getThreadCount() - threads);
         out.println("| Filter | Found | All instances, p50 us | Index, p50 us |\n|---|---|---|---|");
         for (Map.Entry<String, String> named : FILTERS.entrySet()) {
-            Expression<Instance> filter = Filter.parse(named.getValue());
-            Expression<Instance> indexed = index.indexed(filter);
+            Expression<ServiceInstance> filter = Filter.parse(named.getValue());
+            Expression<ServiceInstance> indexed = index.indexed(filter);
             IntSupplier scan = () -> (int) snapshot.services().stream()
                     .flatMap(view -> view.instances().stream())
                     .filter(instance -> filter.test(instance, CatalogBenchmark::noLimit))
@@ -106,8 +106,8 @@ public final class CatalogBenchmark {
         return String.format(Locale.ROOT, "%,d", found < 0 ? 0 : warm.get(warm.size() / 2) / 1_000);
     }
 
-    private static Instance instance(int number, int services) {
-        return Instance.builder("svc-" + number % services, "i-" + number, new AgentIdentity("a" + number, 1))
+    private static ServiceInstance instance(int number, int services) {
+        return ServiceInstance.builder("svc-" + number % services, "i-" + number, new AgentIdentity("a" + number, 1))
                 .address(
                         "10." + number / 62_500 % 250 + "." + number / 250 % 250 + "." + number % 250,
                         8_000 + number % 100)

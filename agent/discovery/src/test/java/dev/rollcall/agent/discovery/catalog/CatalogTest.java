@@ -13,7 +13,7 @@ import dev.rollcall.client.fixture.RetainedHeap;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -50,8 +50,8 @@ class CatalogTest {
         return created;
     }
 
-    static Instance instance(String service, String id, String zone) {
-        return Instance.builder(service, id, new AgentIdentity("a", 1))
+    static ServiceInstance instance(String service, String id, String zone) {
+        return ServiceInstance.builder(service, id, new AgentIdentity("a", 1))
                 .address("10.0.0.1", 80)
                 .zone(zone)
                 .weight(100)
@@ -181,8 +181,8 @@ class CatalogTest {
     @Test
     void instanceWithManyTagsCountsWithItsSize() {
         Catalog created = catalog(IndexLoader::start, new Catalog.Limits(100, LONG_MS, 0));
-        Instance small = instance("web", "c", "eu");
-        store.put(Instance.builder("web", "c", small.agent())
+        ServiceInstance small = instance("web", "c", "eu");
+        store.put(ServiceInstance.builder("web", "c", small.agent())
                 .address(small.address(), small.port())
                 .tags(IntStream.range(0, 1_000).mapToObj(i -> "t" + i).toList())
                 .build());
@@ -231,7 +231,12 @@ class CatalogTest {
         ids(created, "zone == us");
         long emptyBytes = created.status().bytes();
         RetainedHeap heap = new RetainedHeap(
-                created, Vertx.class, Context.class, EndpointTable.class, InMemoryKeyValue.class, Instance.class);
+                created,
+                Vertx.class,
+                Context.class,
+                EndpointTable.class,
+                InMemoryKeyValue.class,
+                ServiceInstance.class);
         for (int round = 0; round < 4; round++) {
             for (int i = 0; i < 900; i++) {
                 store.delete(instance("s" + i % 50, "i" + (round - 1) + "-" + i, ""));

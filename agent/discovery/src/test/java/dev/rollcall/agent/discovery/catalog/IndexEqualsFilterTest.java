@@ -7,8 +7,8 @@ import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Filter;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -46,7 +46,7 @@ class IndexEqualsFilterTest {
         try {
             for (int round = 0; round < ROUNDS; round++) {
                 for (int change = 0; change < 10; change++) {
-                    Instance instance = instance();
+                    ServiceInstance instance = instance();
                     if (random.nextBoolean()) {
                         store.put(instance);
                     } else {
@@ -56,7 +56,7 @@ class IndexEqualsFilterTest {
                 while (!index.update(store.table().all().snapshot(), 7)) {
                     // In small steps, as with many instances.
                 }
-                Set<Instance> all = store.table().all().snapshot().services().stream()
+                Set<ServiceInstance> all = store.table().all().snapshot().services().stream()
                         .flatMap(view -> view.instances().stream())
                         .collect(Collectors.toSet());
                 assertEquals(all.size(), index.size());
@@ -72,37 +72,37 @@ class IndexEqualsFilterTest {
     }
 
     /** @return whether the index supports the filter */
-    private static boolean check(Reference reference, Set<Instance> all, InstanceIndex index) {
-        Expression<Instance> filter = Filter.parse(reference.text());
-        Set<Instance> expected = all.stream()
+    private static boolean check(Reference reference, Set<ServiceInstance> all, InstanceIndex index) {
+        Expression<ServiceInstance> filter = Filter.parse(reference.text());
+        Set<ServiceInstance> expected = all.stream()
                 .filter(instance -> reference.passes().test(InstanceRecord.encode(instance)))
                 .collect(Collectors.toSet());
         assertEquals(expected, passing(filter, all), reference.text());
-        Expression<Instance> expression = index.indexed(filter);
+        Expression<ServiceInstance> expression = index.indexed(filter);
         if (expression == null) {
             return false;
         }
-        List<Instance> found = index.find(expression);
+        List<ServiceInstance> found = index.find(expression);
         assertEquals(found.size(), new HashSet<>(found).size(), reference.text());
         assertEquals(expected, passing(filter, new HashSet<>(found)), reference.text());
         return true;
     }
 
-    private static Set<Instance> passing(Expression<Instance> filter, Set<Instance> instances) {
+    private static Set<ServiceInstance> passing(Expression<ServiceInstance> filter, Set<ServiceInstance> instances) {
         return instances.stream()
                 .filter(instance -> filter.test(instance, () -> {}))
                 .collect(Collectors.toSet());
     }
 
-    private List<Instance> instances(int count) {
-        List<Instance> instances = new ArrayList<>();
+    private List<ServiceInstance> instances(int count) {
+        List<ServiceInstance> instances = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             instances.add(instance());
         }
         return instances;
     }
 
-    private Instance instance() {
+    private ServiceInstance instance() {
         Map<String, String> meta = new HashMap<>();
         for (int i = random.nextInt(3); i > 0; i--) {
             meta.put(any("version", "k", "a=b"), any("7", "8", "", "b=7"));
@@ -111,7 +111,7 @@ class IndexEqualsFilterTest {
         for (int i = random.nextInt(3); i > 0; i--) {
             tags.add(any("blue", "v1", "BLUE"));
         }
-        return Instance.builder(
+        return ServiceInstance.builder(
                         any("web", "db", "mail"),
                         "i" + random.nextInt(100),
                         new AgentIdentity("a" + random.nextInt(3), 1))

@@ -4,8 +4,8 @@ import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.table.EndpointTable;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Vertx;
 import java.util.List;
 
@@ -15,7 +15,7 @@ final class InstanceStore {
     private final EndpointTable table;
 
     /** Creates and starts an endpoint table with these instances. */
-    InstanceStore(Vertx vertx, List<Instance> instances) {
+    InstanceStore(Vertx vertx, List<ServiceInstance> instances) {
         store = new InMemoryKeyValue(vertx);
         instances.forEach(this::write);
         table = Tables.unprotected(vertx, store);
@@ -28,22 +28,22 @@ final class InstanceStore {
     }
 
     /** Writes an instance and waits until the table contains it. */
-    void put(Instance instance) {
+    void put(ServiceInstance instance) {
         write(instance);
         Await.value(table.barrier().awaitRevision(store.revision(), 60_000));
     }
 
     /** Deletes an instance and waits until the table no longer contains it. */
-    void delete(Instance instance) {
+    void delete(ServiceInstance instance) {
         store.delete(key(instance));
         Await.value(table.barrier().awaitRevision(store.revision(), 60_000));
     }
 
-    private void write(Instance instance) {
+    private void write(ServiceInstance instance) {
         store.put(key(instance), InstanceRecord.encode(instance).encode());
     }
 
-    private static String key(Instance instance) {
+    private static String key(ServiceInstance instance) {
         return InstanceRecord.instanceKey(instance.service(), instance.id());
     }
 }

@@ -7,7 +7,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
@@ -32,7 +32,7 @@ class ZoneLossTest {
 
     @Test
     void reportsOnlyListsThatChangeOrAreEmpty() {
-        Instance critical = in("b").toBuilder().status(Status.CRITICAL).build();
+        ServiceInstance critical = in("b").toBuilder().status(Status.CRITICAL).build();
         assertEquals("", effects(in("b"), in("")));
         assertEquals("web LOCAL []", effects(in("a"), in("b")));
         assertEquals("web NOTHING_LEFT []", effects(in("a"), critical));
@@ -59,8 +59,8 @@ class ZoneLossTest {
 
     @Test
     void keptInstancesAreOnlyALastResort() {
-        Instance critical = in("b").withStatus(Status.CRITICAL);
-        Instance open = critical.withDetails(critical.details().withFailure(Failure.PORT_OPEN));
+        ServiceInstance critical = in("b").withStatus(Status.CRITICAL);
+        ServiceInstance open = critical.withDetails(critical.details().withFailure(Failure.PORT_OPEN));
         ServiceView web = ServiceView.of("web", 1, List.of(in("a"), open), ServiceRules.NONE.withProtectBelow(50, ""));
         assertEquals(
                 new ZoneLoss.Result(ZoneLoss.Outcome.LAST_RESORT, 1, List.of()),
@@ -69,7 +69,7 @@ class ZoneLossTest {
 
     @Test
     void uncertainEndpointsGiveAWorstCase() {
-        Instance suspect = in("b").toBuilder().status(Status.SUSPECT).build();
+        ServiceInstance suspect = in("b").toBuilder().status(Status.SUSPECT).build();
         assertEquals("web LOCAL [] or NOTHING_LEFT [NO_ZONE]", effects(in("")));
         assertEquals("web LOCAL [] or NOTHING_LEFT [SUSPECT]", effects(in("a"), suspect));
         assertEquals(
@@ -79,26 +79,26 @@ class ZoneLossTest {
         assertEquals("web FAILS_OVER [west] or NOTHING_LEFT [LINK_LOST]", effects(in("a")));
     }
 
-    private Instance in(String zone, String... tags) {
+    private ServiceInstance in(String zone, String... tags) {
         ids++;
-        return Instance.builder("web", "i" + ids, new AgentIdentity("agent-" + zone, 1))
+        return ServiceInstance.builder("web", "i" + ids, new AgentIdentity("agent-" + zone, 1))
                 .address("127.0.0.1", ids)
                 .zone(zone)
                 .tags(List.of(tags))
                 .build();
     }
 
-    private void failOver(Doubt doubt, Split ofWest, Instance instance) {
+    private void failOver(Doubt doubt, Split ofWest, ServiceInstance instance) {
         rule = new Failover(List.of("west"), 1, Duration.ZERO, List.of("primary"));
-        Instance doubted = instance.withDetails(instance.details().withDoubt(doubt));
+        ServiceInstance doubted = instance.withDetails(instance.details().withDoubt(doubt));
         copies.put("west", view(ofWest, SiteCopy.decode("west", "", doubted)));
     }
 
-    private static ServiceView view(Split split, Instance... instances) {
+    private static ServiceView view(Split split, ServiceInstance... instances) {
         return ServiceView.of("web", 1, List.of(instances), ServiceRules.NONE.withSplit(split, ""));
     }
 
-    private String effects(Instance... instances) {
+    private String effects(ServiceInstance... instances) {
         return LOSS.effects(view(split, instances), rule, copies).stream()
                 .map(one -> one.target() + " " + one.expected().outcome() + " "
                         + one.expected().sites()

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.server.join;
 
 import dev.rollcall.agent.transport.net.HostAddress;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.netty.util.NetUtil;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Recognizes an instance on the bridge of another host whose subnet this host uses for a bridge too, as all hosts of Docker do. A
  * connection to its address reaches a local container, so a probe that succeeds proves nothing. Used by one thread.
  */
-public final class LocalBridges implements Predicate<Instance> {
+public final class LocalBridges implements Predicate<ServiceInstance> {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final String ownAddress;
@@ -52,7 +52,7 @@ public final class LocalBridges implements Predicate<Instance> {
     }
 
     @Override
-    public boolean test(Instance instance) {
+    public boolean test(ServiceInstance instance) {
         String seenAs = instance.details().attributes().seenAs();
         return !seenAs.isEmpty() && hides(instance.address(), seenAs, subnets(), ContainerNat.HERE);
     }

@@ -2,8 +2,8 @@ package dev.rollcall.registry.core.agents;
 
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
 import java.util.SortedMap;
 
@@ -39,8 +39,8 @@ public record Nodes(
     /** A member, with the address and the port of its first peer URL. */
     public record Server(String name, String address, int port, boolean responds) {
         /** Returns its instance of {@link #SERVICE}, which has no record. */
-        public Instance instance() {
-            return Instance.builder(SERVICE, Labels.of(name), new AgentIdentity(name, 0))
+        public ServiceInstance instance() {
+            return ServiceInstance.builder(SERVICE, Labels.of(name), new AgentIdentity(name, 0))
                     .address(address, port)
                     .build();
         }

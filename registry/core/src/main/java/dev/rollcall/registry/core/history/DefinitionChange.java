@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.history;
 
 import dev.rollcall.client.syntax.PlainText;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.WarmUp;
 import java.util.List;
 import java.util.Objects;
@@ -17,7 +17,7 @@ final class DefinitionChange {
 
     private DefinitionChange() {}
 
-    static String describe(Instance before, Instance now) {
+    static String describe(ServiceInstance before, ServiceInstance now) {
         StringJoiner text = new StringJoiner("; ");
         add(text, "zone", before.zone(), now.zone());
         add(text, "weight", String.valueOf(WarmUp.fullWeightOf(before)), String.valueOf(WarmUp.fullWeightOf(now)));
@@ -37,7 +37,7 @@ final class DefinitionChange {
     }
 
     /** A long list is reduced to the tags that the other instance lacks. */
-    private static String tags(Instance instance, Instance other) {
+    private static String tags(ServiceInstance instance, ServiceInstance other) {
         String all = String.join(",", instance.tags());
         Set<String> common = Set.copyOf(other.tags());
         List<String> own =

@@ -5,8 +5,8 @@ import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.core.table.Suspects;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -115,11 +115,11 @@ public final class EarlierLosses {
      * Returns the instances of a revision that are lost now, with the time since then in milliseconds; none if the revision
      * is compacted.
      */
-    private Future<Map<Instance, Long>> lostAfter(String service, long revision) {
-        Map<Instance, Long> lost = new HashMap<>();
+    private Future<Map<ServiceInstance, Long>> lostAfter(String service, long revision) {
+        Map<ServiceInstance, Long> lost = new HashMap<>();
         return store.read(HistoryLoader.instances(service + "/", revision), pair -> {
                     HistoryEvent event = last.get(pair.key());
-                    Instance instance = InstanceTracker.decode(pair);
+                    ServiceInstance instance = InstanceTracker.decode(pair);
                     if (instance != null
                             && event != null
                             && isLoss(event)

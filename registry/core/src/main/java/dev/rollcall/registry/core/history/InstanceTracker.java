@@ -4,10 +4,10 @@ import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.buffer.Buffer;
@@ -55,7 +55,7 @@ final class InstanceTracker {
             int definition,
             String drainUser,
             String overrideReason) {
-        static Known of(Pair pair, Instance instance) {
+        static Known of(Pair pair, ServiceInstance instance) {
             InstanceDetails details = instance.details();
             InstanceChange state = new InstanceChange(
                     pair.modRevision(),
@@ -174,7 +174,7 @@ final class InstanceTracker {
     /** Adds the record of an instance without an event. */
     void add(Pair pair) {
         services.add(pair);
-        Instance instance = decode(pair);
+        ServiceInstance instance = decode(pair);
         if (instance != null && hasRoomFor(pair)) {
             instances.put(pair.key(), new Packed(Known.of(pair, instance)));
         }
@@ -198,7 +198,7 @@ final class InstanceTracker {
             Known removed = unpack(instances.remove(pair.key()));
             return removed == null ? unknown(pair) : observed(removed.removal(pair.modRevision()), removed.lease());
         }
-        Instance instance = decode(pair);
+        ServiceInstance instance = decode(pair);
         if (instance == null) {
             return null;
         }
@@ -232,8 +232,8 @@ final class InstanceTracker {
      */
     @Nullable
     Observed between(Optional<Pair> earlier, Optional<Pair> later, long revision) {
-        Instance old = earlier.map(InstanceTracker::decode).orElse(null);
-        Instance current = later.map(InstanceTracker::decode).orElse(null);
+        ServiceInstance old = earlier.map(InstanceTracker::decode).orElse(null);
+        ServiceInstance current = later.map(InstanceTracker::decode).orElse(null);
         Known before = old == null ? null : Known.of(earlier.orElseThrow(), old);
         if (current == null) {
             return before == null ? null : observed(before.removal(revision), before.lease());
@@ -324,7 +324,7 @@ final class InstanceTracker {
     }
 
     /** Returns the instance of a record; null if the pair is not one. */
-    static @Nullable Instance decode(Pair pair) {
+    static @Nullable ServiceInstance decode(Pair pair) {
         return InstanceRecord.decodeOrNull(pair.key(), pair.value());
     }
 }

@@ -7,8 +7,8 @@ import dev.rollcall.registry.core.store.KeyValue.Get;
 import dev.rollcall.registry.core.store.KeyValue.Op;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.store.KeyValue.Put;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -33,7 +33,7 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
     private static final int BATCH = 60;
 
     /** @param revision of the stored record; 0 if there is none */
-    record Write(Instance instance, long revision, boolean deletes) {
+    record Write(ServiceInstance instance, long revision, boolean deletes) {
         /** The history and the protection take an instance for lost unless it was draining before its deletion. */
         Write draining(String reason) {
             return new Write(instance.withStatus(Status.DRAINING), revision, false).withReason(reason);
@@ -65,7 +65,7 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
 
     /** Returns a record of a source as the write that would repeat it; null for any other pair. */
     static @Nullable Write own(String source, Pair pair) {
-        Instance instance =
+        ServiceInstance instance =
                 pair.value().contains("\"imported\"") ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
         if (instance == null || !instance.details().imported()) {
             return null;
@@ -74,11 +74,11 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
     }
 
     /** @param taken gets each instance whose id another owner has */
-    Future<Void> write(List<Write> writes, Consumer<Instance> taken) {
+    Future<Void> write(List<Write> writes, Consumer<ServiceInstance> taken) {
         return writes.isEmpty() ? Future.succeededFuture() : Future.future(done -> writeFrom(0, writes, taken, done));
     }
 
-    private void writeFrom(int first, List<Write> writes, Consumer<Instance> taken, Promise<Void> done) {
+    private void writeFrom(int first, List<Write> writes, Consumer<ServiceInstance> taken, Promise<Void> done) {
         List<Write> batch = writes.subList(first, Math.min(first + BATCH, writes.size()));
         send(batch)
                 .compose(result -> result.succeeded()
@@ -105,12 +105,12 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
     }
 
     /** Returns the writes that are still needed, with the revisions that the store has. An invalid record has no owner. */
-    private List<Write> remaining(List<Write> batch, List<Pair> found, Consumer<Instance> taken) {
+    private List<Write> remaining(List<Write> batch, List<Pair> found, Consumer<ServiceInstance> taken) {
         Map<String, Pair> pairs = found.stream().collect(Collectors.toMap(Pair::key, pair -> pair));
         List<Write> remaining = new ArrayList<>();
         for (Write write : batch) {
             Pair pair = pairs.getOrDefault(write.key(), new Pair(write.key(), "", 0, 0, 0));
-            Instance stored = InstanceRecord.decodeOrNull(pair.key(), pair.value());
+            ServiceInstance stored = InstanceRecord.decodeOrNull(pair.key(), pair.value());
             if (stored != null && own(source, pair) == null) {
                 taken.accept(stored);
             } else if (write.deletes() || !write.instance().equals(stored)) {

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.imports;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.ArrayList;
@@ -38,16 +38,17 @@ final class ImportedWarmUps {
      *
      * @param records returns the stored instance with an id; null for none
      */
-    List<Instance> apply(String service, Collection<Instance> wanted, Function<String, @Nullable Instance> records) {
+    List<ServiceInstance> apply(
+            String service, Collection<ServiceInstance> wanted, Function<String, @Nullable ServiceInstance> records) {
         Running earlier = services.remove(service);
         if (earlier != null) {
             loop.cancel(earlier.timer());
         }
         long nowMs = loop.monotonicMs();
         Map<String, Step> steps = new HashMap<>();
-        List<Instance> result = new ArrayList<>(wanted.size());
-        for (Instance instance : wanted) {
-            Instance stored = records.apply(instance.id());
+        List<ServiceInstance> result = new ArrayList<>(wanted.size());
+        for (ServiceInstance instance : wanted) {
+            ServiceInstance stored = records.apply(instance.id());
             int step = instance.isEndpoint()
                     ? WarmUp.stepAfter(stored, instance.port(), instance.address())
                     : WarmUp.FIRST;

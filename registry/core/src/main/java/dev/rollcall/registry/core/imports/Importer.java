@@ -9,10 +9,10 @@ import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -81,7 +81,7 @@ public final class Importer {
         Set<String> services();
 
         /** Returns the instances that a service should have, each from {@link Importer#builder}. */
-        Collection<Instance> instancesOf(String service, Stream<Instance> stored);
+        Collection<ServiceInstance> instancesOf(String service, Stream<ServiceInstance> stored);
 
         /** @param problem why the store does not have these instances; empty if it has */
         void written(String service, String problem);
@@ -110,8 +110,8 @@ public final class Importer {
     }
 
     /** Starts an instance of a source. Nothing in it depends on the importer that writes it. */
-    public static Instance.Builder builder(String source, String service, String id, InstanceDetails details) {
-        return Instance.builder(service, id, new AgentIdentity(source, 0))
+    public static ServiceInstance.Builder builder(String source, String service, String id, InstanceDetails details) {
+        return ServiceInstance.builder(service, id, new AgentIdentity(source, 0))
                 .details(details.withOrigin(InstanceOrigin.IMPORTED));
     }
 
@@ -251,11 +251,11 @@ public final class Importer {
         Map<String, Write> unwanted = new HashMap<>(stored.services.getOrDefault(service, Map.of()));
         List<Write> added = new ArrayList<>();
         List<Write> changed = new ArrayList<>();
-        Collection<Instance> ofSource =
+        Collection<ServiceInstance> ofSource =
                 source.instancesOf(service, unwanted.values().stream().map(Write::instance));
-        Function<String, @Nullable Instance> storedById =
+        Function<String, @Nullable ServiceInstance> storedById =
                 id -> unwanted.containsKey(id) ? unwanted.get(id).instance() : null;
-        for (Instance wanted : warmUps.apply(service, ofSource, storedById)) {
+        for (ServiceInstance wanted : warmUps.apply(service, ofSource, storedById)) {
             Write known = unwanted.remove(wanted.id());
             if (known == null) {
                 added.add(new Write(wanted, 0, false));
@@ -273,7 +273,7 @@ public final class Importer {
     /** New instances come first, so that no list is empty in between. A full store still takes dead instances out of traffic. */
     private Future<Void> write(ImportWriter writer, List<Write> added, List<Write> changed) {
         List<String> problems = new ArrayList<>();
-        Consumer<Instance> taken = other -> problems.add(
+        Consumer<ServiceInstance> taken = other -> problems.add(
                 other.agent().id() + " has registered the id " + other.id() + ": deregister that instance");
         Function<Throwable, Future<Void>> continueIfFull = cause -> {
             problems.add(String.valueOf(cause.getMessage()));

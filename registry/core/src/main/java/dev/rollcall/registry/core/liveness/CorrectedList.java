@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import java.util.List;
 
@@ -9,9 +9,9 @@ import java.util.List;
  *
  * @param instances stored ones in any status, and suspects, sorted by id. Each unconfirmed one has its {@code Doubt}
  */
-public record CorrectedList(List<Instance> instances, ServiceRules rules) {
+public record CorrectedList(List<ServiceInstance> instances, ServiceRules rules) {
     /** Returns the list of other instances under the same rules. */
-    public CorrectedList with(List<Instance> others) {
+    public CorrectedList with(List<ServiceInstance> others) {
         return new CorrectedList(others, rules);
     }
 }

@@ -4,7 +4,7 @@ import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.table.records.RecordListener;
 import dev.rollcall.registry.core.table.records.StoredLists;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -34,8 +34,8 @@ public final class Corrections implements RecordListener {
     private final LongSupplier clockMs;
 
     /** The stored instances that cannot expire. */
-    private final Set<Instance> lasting =
-            new TreeSet<>(Comparator.comparing(Instance::service).thenComparing(Instance::id));
+    private final Set<ServiceInstance> lasting =
+            new TreeSet<>(Comparator.comparing(ServiceInstance::service).thenComparing(ServiceInstance::id));
 
     /** The services that have lost instances in the current update. */
     private final Set<String> undecided = new HashSet<>();
@@ -58,12 +58,12 @@ public final class Corrections implements RecordListener {
     }
 
     /** Returns the stored instances and the suspects of a service, sorted by id. */
-    List<Instance> withSuspects(String service) {
-        List<Instance> suspects = protection.suspects(service);
+    List<ServiceInstance> withSuspects(String service) {
+        List<ServiceInstance> suspects = protection.suspects(service);
         if (suspects.isEmpty()) {
             return stored.instances(service);
         }
-        SortedMap<String, Instance> all = new TreeMap<>();
+        SortedMap<String, ServiceInstance> all = new TreeMap<>();
         stored.instances(service).forEach(instance -> all.put(instance.id(), instance));
         suspects.forEach(suspect -> all.put(suspect.id(), suspect));
         return List.copyOf(all.values());
@@ -85,7 +85,7 @@ public final class Corrections implements RecordListener {
     }
 
     @Override
-    public void written(Instance instance, boolean canExpire) {
+    public void written(ServiceInstance instance, boolean canExpire) {
         lasting.remove(instance);
         if (!canExpire) {
             lasting.add(instance);
@@ -94,7 +94,7 @@ public final class Corrections implements RecordListener {
     }
 
     @Override
-    public void reappeared(Instance instance) {
+    public void reappeared(ServiceInstance instance) {
         Loss loss = protection.find(instance.service(), instance.id());
         if (protection.isEnabled() && (loss == null || !loss.suspect)) {
             unconfirmed.presumeDead(instance, clockMs.getAsLong());
@@ -110,7 +110,7 @@ public final class Corrections implements RecordListener {
     }
 
     @Override
-    public void replaced(Instance last) {
+    public void replaced(ServiceInstance last) {
         protection.unregistered(last);
     }
 
@@ -120,7 +120,7 @@ public final class Corrections implements RecordListener {
     }
 
     @Override
-    public void removed(Instance last, boolean deleted) {
+    public void removed(ServiceInstance last, boolean deleted) {
         boolean canExpire = !lasting.remove(last);
         if (canExpire && deleted && last.isEndpoint() && makeRoomForLoss(last)) {
             protection.lost(unconfirmed.withLastFailure(last), clockMs.getAsLong());
@@ -129,7 +129,7 @@ public final class Corrections implements RecordListener {
     }
 
     /** Finds memory to keep an instance that has lost its record, or returns false. Large ones get a quarter of it. */
-    boolean makeRoomForLoss(Instance instance) {
+    boolean makeRoomForLoss(ServiceInstance instance) {
         long size = instance.heapBytes();
         long limit = size > StoredLists.LARGE_BYTES ? stored.maxBytes() / 4 : stored.maxBytes();
         boolean fits =
@@ -158,8 +158,9 @@ public final class Corrections implements RecordListener {
 
     /** Decides whether the instances that a service has lost become suspects. */
     void decide(String service, long lostMs) {
-        long endpoints =
-                stored.instances(service).stream().filter(Instance::isEndpoint).count();
+        long endpoints = stored.instances(service).stream()
+                .filter(ServiceInstance::isEndpoint)
+                .count();
         protection.decide(service, (int) endpoints, lostMs);
     }
 

@@ -5,7 +5,7 @@ import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,7 +110,7 @@ public final class MassLossProtection {
     }
 
     /** Whether a lost instance has a record again. */
-    boolean isStored(Instance lost) {
+    boolean isStored(ServiceInstance lost) {
         return stored.contains(lost);
     }
 
@@ -127,7 +127,7 @@ public final class MassLossProtection {
     }
 
     /** Returns the suspects of a service. */
-    public List<Instance> suspects(String service) {
+    public List<ServiceInstance> suspects(String service) {
         ServiceLosses lost = services.get(service);
         if (lost == null || lost.suspects() == 0) {
             return List.of();
@@ -156,7 +156,7 @@ public final class MassLossProtection {
      * An instance vanished, and nothing has announced it: it was neither drained nor failed by a check. {@link #decide}
      * has to follow.
      */
-    void lost(Instance instance, long nowMs) {
+    void lost(ServiceInstance instance, long nowMs) {
         if (!giveWay(instance.service(), 0, () -> losses < maxLosses)) {
             if (maxLosses > 0) {
                 LOG.warn(
@@ -175,8 +175,8 @@ public final class MassLossProtection {
             shares.add(instance.service(), loss.bytes);
             Set<Loss> neighbours =
                     lossesByAddress.computeIfAbsent(instance.hostPort(), ignored -> new LinkedHashSet<>());
-            List<Instance> remaining = stored.at(instance, Loss.MAX_NEIGHBOURS);
-            List<Instance> others = new ArrayList<>(remaining);
+            List<ServiceInstance> remaining = stored.at(instance, Loss.MAX_NEIGHBOURS);
+            List<ServiceInstance> others = new ArrayList<>(remaining);
             neighbours.stream().limit(Loss.MAX_NEIGHBOURS).forEach(other -> others.add(other.instance));
             loss.noteSharing(others);
             neighbours.add(loss);
@@ -215,7 +215,7 @@ public final class MassLossProtection {
     }
 
     /** The record of an instance was replaced or deleted; precedes {@link #registered} and {@link #lost}. */
-    void unregistered(Instance instance) {
+    void unregistered(ServiceInstance instance) {
         stored.remove(instance);
     }
 
@@ -225,7 +225,7 @@ public final class MassLossProtection {
     }
 
     /** A record was written. It replaces the suspect with its id, and suspects at its address. */
-    void registered(Instance instance, long nowMs) {
+    void registered(ServiceInstance instance, long nowMs) {
         if (maxLosses > 0) {
             stored.add(instance);
         }
@@ -262,7 +262,7 @@ public final class MassLossProtection {
     }
 
     /** A service that the table does not hold has this {@code host:port}. Returns whether lost instances remain there. */
-    boolean addressTaken(String address, Predicate<Instance> isGone, long nowMs) {
+    boolean addressTaken(String address, Predicate<ServiceInstance> isGone, long nowMs) {
         for (Loss loss : List.copyOf(lossesByAddress.getOrDefault(address, Set.of()))) {
             if (isGone.test(loss.instance)) {
                 displace(loss, nowMs);
@@ -375,7 +375,7 @@ public final class MassLossProtection {
         }
     }
 
-    private static Instance suspect(Instance instance, boolean alone) {
+    private static ServiceInstance suspect(ServiceInstance instance, boolean alone) {
         String reason = alone ? "its registration expired" : "its registration expired together with others";
         return CheckTags.without(instance)
                 .withStatus(Status.SUSPECT)

@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.liveness;
 
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ final class ProbeResults {
 
     /** The record of another run of the agent begins without results. */
     private record Key(String hostPort, AgentIdentity agent) {
-        Key(Instance instance) {
+        Key(ServiceInstance instance) {
             this(instance.hostPort(), instance.agent());
         }
     }
@@ -36,7 +36,7 @@ final class ProbeResults {
         boolean wasDead;
 
         /** A suspect brings the last failure of its record along. */
-        Endpoint(Instance instance, long aliveMs) {
+        Endpoint(ServiceInstance instance, long aliveMs) {
             this.reach = instance.details().doubt().reach();
             this.wasDead = reach == Doubt.Reach.REOPENED;
             this.aliveMs = aliveMs;
@@ -51,9 +51,12 @@ final class ProbeResults {
      * @param confirmedMs when the records were last confirmed
      */
     record Probed(
-            Function<Instance, Doubt.@Nullable Reach> reach, boolean reachesOthers, long confirmedMs, long nowMs) {}
+            Function<ServiceInstance, Doubt.@Nullable Reach> reach,
+            boolean reachesOthers,
+            long confirmedMs,
+            long nowMs) {}
 
-    Doubt.Reach of(Instance instance) {
+    Doubt.Reach of(ServiceInstance instance) {
         Endpoint endpoint = endpoints.get(new Key(instance));
         return endpoint == null ? instance.details().doubt().reach() : endpoint.reach;
     }
@@ -70,7 +73,7 @@ final class ProbeResults {
         return endpoints.values().stream().anyMatch(endpoint -> endpoint.reach == Doubt.Reach.REACHED);
     }
 
-    void presumeDead(Instance instance) {
+    void presumeDead(ServiceInstance instance) {
         Endpoint endpoint = endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, 0));
         endpoint.wasDead = true;
         endpoint.reach = Doubt.Reach.REOPENED;
@@ -81,11 +84,11 @@ final class ProbeResults {
      *
      * @param confirmed the number of the other endpoints of the service
      */
-    boolean update(List<Instance> unconfirmed, int confirmed, Probed probed) {
+    boolean update(List<ServiceInstance> unconfirmed, int confirmed, Probed probed) {
         boolean changed =
                 endpoints.keySet().retainAll(unconfirmed.stream().map(Key::new).collect(Collectors.toSet()));
         List<Endpoint> reopened = new ArrayList<>();
-        for (Instance instance : unconfirmed) {
+        for (ServiceInstance instance : unconfirmed) {
             Endpoint endpoint =
                     endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, probed.confirmedMs()));
             Doubt.Reach reach = probed.reach().apply(instance);

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.liveness;
 
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.storage.api.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -43,7 +43,7 @@ public final class ProbeRound {
     /** Differs between agents, so that they do not all choose the same controls. */
     private final int firstControl;
 
-    private Predicate<Instance> hidden = any -> false;
+    private Predicate<ServiceInstance> hidden = any -> false;
     private boolean limited;
 
     /**
@@ -60,13 +60,14 @@ public final class ProbeRound {
      *
      * @param confirmed those that need no probe
      */
-    private record Group(Source source, String service, List<Instance> unconfirmed, List<Instance> confirmed) {
+    private record Group(
+            Source source, String service, List<ServiceInstance> unconfirmed, List<ServiceInstance> confirmed) {
         UnconfirmedRecords records() {
             return source.table().unconfirmed;
         }
 
         /** Whether the reason concerns this instance alone, so that the other endpoints can be confirmed. */
-        boolean isSingledOut(Instance instance) {
+        boolean isSingledOut(ServiceInstance instance) {
             Doubt.Reason reason = records().reasonOf(instance);
             return reason == Doubt.Reason.AGENT_MISSING || reason == Doubt.Reason.ADDRESS_GUESSED;
         }
@@ -78,7 +79,7 @@ public final class ProbeRound {
     }
 
     /** Sets the instances whose address leads to another program on this host, so that their probes prove nothing. */
-    public void setHidden(Predicate<Instance> instances) {
+    public void setHidden(Predicate<ServiceInstance> instances) {
         hidden = instances;
     }
 
@@ -120,11 +121,11 @@ public final class ProbeRound {
         forgetOthers(sources, groups, limit);
     }
 
-    private Doubt.@Nullable Reach reachOf(Instance instance) {
+    private Doubt.@Nullable Reach reachOf(ServiceInstance instance) {
         return hidden.test(instance) ? Doubt.Reach.HIDDEN : prober.reach(instance.hostPort());
     }
 
-    private boolean isReached(Instance instance) {
+    private boolean isReached(ServiceInstance instance) {
         return reachOf(instance) == Doubt.Reach.REACHED;
     }
 
@@ -141,8 +142,8 @@ public final class ProbeRound {
                 });
     }
 
-    private Stream<Instance> controlsOf(Group group) {
-        List<Instance> all = group.confirmed();
+    private Stream<ServiceInstance> controlsOf(Group group) {
+        List<ServiceInstance> all = group.confirmed();
         return IntStream.range(0, Math.min(CONTROLS, all.size()))
                 .mapToObj(at -> all.get((firstControl + at) % all.size()));
     }
@@ -150,7 +151,7 @@ public final class ProbeRound {
     private void update(Group group, boolean anyReached, boolean anyPending, long nowMs) {
         boolean reachedHere =
                 Stream.concat(group.unconfirmed().stream(), controlsOf(group)).anyMatch(this::isReached);
-        Function<Instance, Doubt.@Nullable Reach> counted = one -> {
+        Function<ServiceInstance, Doubt.@Nullable Reach> counted = one -> {
             boolean hasControls = group.isSingledOut(one) && !group.confirmed().isEmpty();
             boolean counts = hasControls ? reachedHere : (anyReached || !anyPending);
             return counts ? reachOf(one) : null;
@@ -187,7 +188,7 @@ public final class ProbeRound {
         }
     }
 
-    private static Set<String> servicesWith(List<Group> groups, Predicate<Instance> condition) {
+    private static Set<String> servicesWith(List<Group> groups, Predicate<ServiceInstance> condition) {
         return groups.stream()
                 .filter(group -> group.unconfirmed().stream().anyMatch(condition))
                 .map(Group::service)
@@ -196,7 +197,7 @@ public final class ProbeRound {
 
     /** Returns the smallest services first, so that the largest ones give way at the limit. */
     private List<Group> groupsOf(List<Source> sources, long limit) {
-        record Used(Source source, String service, List<Instance> instances) {}
+        record Used(Source source, String service, List<ServiceInstance> instances) {}
         List<Used> all = sources.stream()
                 .flatMap(source -> source.used().stream()
                         .map(service -> new Used(source, service, source.table().withSuspects(service))))
@@ -207,9 +208,9 @@ public final class ProbeRound {
         List<Group> groups = new ArrayList<>();
         for (Used used : all) {
             UnconfirmedRecords records = used.source().table().unconfirmed;
-            List<Instance> unconfirmed = new ArrayList<>();
-            List<Instance> confirmed = new ArrayList<>();
-            for (Instance one : used.instances()) {
+            List<ServiceInstance> unconfirmed = new ArrayList<>();
+            List<ServiceInstance> confirmed = new ArrayList<>();
+            for (ServiceInstance one : used.instances()) {
                 if (one.port() == 0 || !records.mayGetTraffic(one)) {
                     continue;
                 }

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ final class ServiceLosses {
         static final int MAX_NEIGHBOURS = 32;
 
         final long bytes;
-        Instance instance;
+        ServiceInstance instance;
         boolean suspect;
         /** Whether another instance has its address, so that it is only counted. */
         boolean displaced;
@@ -52,7 +52,7 @@ final class ServiceLosses {
         /** Services that the same agent had registered at the same address; null if there were too many instances to tell. */
         private @Nullable List<String> sharing = List.of();
 
-        Loss(Instance instance, long nowMs) {
+        Loss(ServiceInstance instance, long nowMs) {
             this.bytes = instance.heapBytes();
             this.instance = instance;
             this.untilMs = nowMs + windowMs(instance);
@@ -63,12 +63,12 @@ final class ServiceLosses {
          *
          * @param others all of them, or at least {@link #MAX_NEIGHBOURS}
          */
-        void noteSharing(List<Instance> others) {
+        void noteSharing(List<ServiceInstance> others) {
             sharing = others.size() >= MAX_NEIGHBOURS
                     ? null
                     : others.stream()
                             .filter(other -> other.agent().equals(instance.agent()))
-                            .map(Instance::service)
+                            .map(ServiceInstance::service)
                             .distinct()
                             .collect(Collectors.toUnmodifiableList());
         }
@@ -77,7 +77,7 @@ final class ServiceLosses {
          * Whether a stored instance at the same address shows that this one is gone. An agent can register one port for
          * several instances, whose records vanish and return one after the other.
          */
-        boolean isDisplacedBy(Instance stored) {
+        boolean isDisplacedBy(ServiceInstance stored) {
             if (stored.service().equals(instance.service()) && stored.id().equals(instance.id())) {
                 return false;
             }
@@ -97,7 +97,7 @@ final class ServiceLosses {
     }
 
     /** Returns how long a loss counts as recent. */
-    static long windowMs(Instance instance) {
+    static long windowMs(ServiceInstance instance) {
         return Math.max(MIN_WINDOW_MS, instance.ttlSeconds() * 1_000L);
     }
 

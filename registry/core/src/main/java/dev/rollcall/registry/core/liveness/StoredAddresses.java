@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -8,24 +8,24 @@ import java.util.TreeSet;
 
 /** The stored instances of all services by host and port. Confined to one thread. */
 final class StoredAddresses {
-    private static final Comparator<Instance> BY_ADDRESS =
-            Comparator.comparing(Instance::address).thenComparingInt(Instance::port);
+    private static final Comparator<ServiceInstance> BY_ADDRESS =
+            Comparator.comparing(ServiceInstance::address).thenComparingInt(ServiceInstance::port);
 
     /** Takes a third of the memory of a map from {@code host:port}. */
-    private final TreeSet<Instance> instances =
-            new TreeSet<>(BY_ADDRESS.thenComparing(Instance::service).thenComparing(Instance::id));
+    private final TreeSet<ServiceInstance> instances =
+            new TreeSet<>(BY_ADDRESS.thenComparing(ServiceInstance::service).thenComparing(ServiceInstance::id));
 
     /**
      * Returns stored instances with the host and port of this one.
      *
      * @param limit their maximum number before and after it, in the order of services and ids
      */
-    List<Instance> at(Instance instance, int limit) {
-        List<Instance> found = new ArrayList<>();
-        for (Iterable<Instance> side :
+    List<ServiceInstance> at(ServiceInstance instance, int limit) {
+        List<ServiceInstance> found = new ArrayList<>();
+        for (Iterable<ServiceInstance> side :
                 List.of(instances.headSet(instance, false).descendingSet(), instances.tailSet(instance, true))) {
             int end = found.size() + limit;
-            for (Instance other : side) {
+            for (ServiceInstance other : side) {
                 if (found.size() == end || BY_ADDRESS.compare(other, instance) != 0) {
                     break;
                 }
@@ -36,16 +36,16 @@ final class StoredAddresses {
     }
 
     /** Whether an instance with this name is stored at this address. */
-    boolean contains(Instance instance) {
+    boolean contains(ServiceInstance instance) {
         return instances.contains(instance);
     }
 
-    void add(Instance instance) {
+    void add(ServiceInstance instance) {
         instances.remove(instance);
         instances.add(instance);
     }
 
-    void remove(Instance instance) {
+    void remove(ServiceInstance instance) {
         instances.remove(instance);
     }
 

@@ -2,8 +2,8 @@ package dev.rollcall.registry.core.liveness;
 
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.Collections;
@@ -50,14 +50,14 @@ public final class SuspectKeeper {
      *
      * @param lost the instances, with the time since their loss in milliseconds
      */
-    public void add(String service, Map<Instance, Long> lost) {
+    public void add(String service, Map<ServiceInstance, Long> lost) {
         if (lost.isEmpty() || !corrections.stored.holds(service)) {
             return;
         }
         long nowMs = loop.monotonicMs();
         Set<String> returned = corrections.withSuspects(service).stream()
                 .filter(listed -> listed.status() != Status.STARTING)
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .collect(Collectors.toSet());
         lost.forEach((instance, ageMs) -> {
             if (!returned.contains(instance.id()) && corrections.makeRoomForLoss(instance)) {

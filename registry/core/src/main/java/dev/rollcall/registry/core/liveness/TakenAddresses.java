@@ -5,8 +5,8 @@ import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.core.table.records.StoredLists;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +103,7 @@ final class TakenAddresses implements KeyMirror.Listener, KeyMirror.Load {
     }
 
     private void compare(Pair pair) {
-        Instance other = InstanceRecord.decodeOrNull(pair.key(), pair.value());
+        ServiceInstance other = InstanceRecord.decodeOrNull(pair.key(), pair.value());
         if (other == null || lists.holds(other.service())) {
             return;
         }

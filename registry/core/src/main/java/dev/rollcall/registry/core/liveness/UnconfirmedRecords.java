@@ -5,10 +5,10 @@ import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.storage.api.pacing.MissingAgents;
@@ -39,7 +39,7 @@ public final class UnconfirmedRecords {
     final Map<String, ProbeResults> results = new HashMap<>();
 
     /** The instances of this agent whose status the store lacks, by service and id. */
-    private final Map<String, Map<String, Instance>> own = new HashMap<>();
+    private final Map<String, Map<String, ServiceInstance>> own = new HashMap<>();
 
     /** The instances whose agent is missing, by service and id. */
     private final Map<String, Map<String, Missing>> missing = new HashMap<>();
@@ -76,7 +76,7 @@ public final class UnconfirmedRecords {
         return withGuessedAddresses.contains(service);
     }
 
-    static boolean isGuessed(Instance instance) {
+    static boolean isGuessed(ServiceInstance instance) {
         return !instance.details().attributes().seenAs().isEmpty();
     }
 
@@ -113,19 +113,19 @@ public final class UnconfirmedRecords {
      * agent: its process renews the lease itself, at any interval.
      */
     public boolean agentMissing(String key, boolean isMissing, long nowMs) {
-        Instance instance = storedAt(key);
+        ServiceInstance instance = storedAt(key);
         if (instance != null && instance.agent().epoch() != 0) {
             setMissing(instance, isMissing ? nowMs + MissingAgents.NOTICE_MS : nowMs);
         }
         return instance != null;
     }
 
-    private @Nullable Instance storedAt(String key) {
+    private @Nullable ServiceInstance storedAt(String key) {
         InstanceName name = InstanceName.of(key);
         return name == null ? null : stored.instance(name.service(), name.id());
     }
 
-    private void setMissing(Instance instance, long untilMs) {
+    private void setMissing(ServiceInstance instance, long untilMs) {
         Map<String, Missing> byId = missing.computeIfAbsent(instance.service(), first -> new HashMap<>());
         if (missingCount < MAX_MISSING || byId.containsKey(instance.id())) {
             missingCount += byId.put(instance.id(), new Missing(instance.agent(), untilMs)) == null ? 1 : 0;
@@ -137,7 +137,7 @@ public final class UnconfirmedRecords {
      * Takes an endpoint for dead whose record is older than what this agent knows. Its lease has a new TTL, which confirms nothing, so
      * its agent counts as missing until the voters can tell.
      */
-    void presumeDead(Instance instance, long nowMs) {
+    void presumeDead(ServiceInstance instance, long nowMs) {
         if (missingCount < MAX_MISSING) {
             setMissing(instance, nowMs + MissingAgents.NOTICE_MS);
             results.computeIfAbsent(instance.service(), first -> new ProbeResults())
@@ -147,14 +147,14 @@ public final class UnconfirmedRecords {
 
     /** Takes the endpoint with this key for dead, because it was {@link #unreachable} in an earlier run of the agent. */
     public void presumeDead(String key, long nowMs) {
-        Instance instance = storedAt(key);
+        ServiceInstance instance = storedAt(key);
         if (instance != null) {
             presumeDead(instance, nowMs);
         }
     }
 
     /** Returns an instance whose record has ended with its failed probe, so that it does not come back as a suspect. */
-    Instance withLastFailure(Instance lost) {
+    ServiceInstance withLastFailure(ServiceInstance lost) {
         ProbeResults probed = results.get(lost.service());
         Doubt.Reach reach = probed == null ? Doubt.Reach.UNKNOWN : probed.of(lost);
         return reach.hasFailed()
@@ -163,7 +163,7 @@ public final class UnconfirmedRecords {
     }
 
     /** Returns the stored instances whose last probe has failed. */
-    public Stream<Instance> unreachable() {
+    public Stream<ServiceInstance> unreachable() {
         return results.entrySet().stream()
                 .flatMap(service -> stored.instances(service.getKey()).stream()
                         .filter(instance -> service.getValue().of(instance).hasFailed()));
@@ -200,24 +200,24 @@ public final class UnconfirmedRecords {
      *
      * @param written whether the store has them, so that they only replace those of an earlier call
      */
-    public boolean overrule(Instance latest, boolean written) {
+    public boolean overrule(ServiceInstance latest, boolean written) {
         boolean known = own.getOrDefault(latest.service(), Map.of()).containsKey(latest.id());
         if (written && !known) {
             return false;
         }
-        Map<String, Instance> byId = own.computeIfAbsent(latest.service(), name -> new HashMap<>());
+        Map<String, ServiceInstance> byId = own.computeIfAbsent(latest.service(), name -> new HashMap<>());
         return !latest.equals(byId.put(latest.id(), latest));
     }
 
     /** Forgets the instances of this agent that overrule no record. */
-    void forgetAgreed(Function<String, List<Instance>> listed) {
+    void forgetAgreed(Function<String, List<ServiceInstance>> listed) {
         own.forEach((service, byId) -> {
             // During an outage, a list that is loaded later can still have the old record.
             if (stored.holds(service) || ofTable == Doubt.Reason.NONE) {
                 byId.keySet()
                         .retainAll(listed.apply(service).stream()
                                 .filter(this::isOverruled)
-                                .map(Instance::id)
+                                .map(ServiceInstance::id)
                                 .collect(Collectors.toSet()));
             }
         });
@@ -225,7 +225,7 @@ public final class UnconfirmedRecords {
     }
 
     /** Returns the stored instances and the suspects of a service with their doubts. */
-    List<Instance> mark(String service, List<Instance> instances) {
+    List<ServiceInstance> mark(String service, List<ServiceInstance> instances) {
         if (instances.stream().anyMatch(one -> one.status() == Status.SUSPECT)) {
             withSuspects.add(service);
         } else {
@@ -246,17 +246,17 @@ public final class UnconfirmedRecords {
     }
 
     /** Returns the copies of a site whose link is lost. Their ranks depend on that also before a client uses the service. */
-    public List<Instance> ofLostLink(String service, List<Instance> copies) {
+    public List<ServiceInstance> ofLostLink(String service, List<ServiceInstance> copies) {
         return ofTable == Doubt.Reason.LINK_LOST && results.containsKey(service)
                 ? copies
                 : copies.stream().map(one -> mark(one, Doubt.Reason.LINK_LOST)).toList();
     }
 
     /** Whether two lists differ only in doubts that change no {@link Rank}. */
-    public static boolean haveSameEffect(List<Instance> first, List<Instance> second) {
+    public static boolean haveSameEffect(List<ServiceInstance> first, List<ServiceInstance> second) {
         IntPredicate same = at -> {
-            Instance one = first.get(at);
-            Instance other = second.get(at);
+            ServiceInstance one = first.get(at);
+            ServiceInstance other = second.get(at);
             return one.equals(other)
                     || (Rank.of(one, Split.NONE) == Rank.of(other, Split.NONE)
                             && other.equals(one.withDetails(
@@ -266,14 +266,14 @@ public final class UnconfirmedRecords {
     }
 
     /** Whether an instance gets traffic, or may get it under the rule that keeps failing ones. */
-    boolean mayGetTraffic(Instance instance) {
+    boolean mayGetTraffic(ServiceInstance instance) {
         return instance.isEndpoint()
                 || (instance.details().failure() != Failure.NONE
                         && stored.rules(instance.service()).protectBelow() > 0);
     }
 
     /** Returns why the record of an instance is unconfirmed. */
-    Doubt.Reason reasonOf(Instance instance) {
+    Doubt.Reason reasonOf(ServiceInstance instance) {
         if (instance.status() == Status.SUSPECT) {
             boolean lostLink = ofTable == Doubt.Reason.LINK_LOST && results.containsKey(instance.service());
             return lostLink ? Doubt.Reason.LINK_LOST : Doubt.Reason.LEASE_EXPIRED;
@@ -288,9 +288,9 @@ public final class UnconfirmedRecords {
                 : isGuessed(instance) ? Doubt.Reason.ADDRESS_GUESSED : Doubt.Reason.NONE;
     }
 
-    private Instance mark(Instance listed, Doubt.Reason why) {
+    private ServiceInstance mark(ServiceInstance listed, Doubt.Reason why) {
         if (isOverruled(listed)) {
-            Instance latest = Objects.requireNonNull(ownLike(listed));
+            ServiceInstance latest = Objects.requireNonNull(ownLike(listed));
             InstanceDetails details = listed.details()
                     .withChecks(latest.details().checks())
                     .withReason(latest.details().reason())
@@ -314,12 +314,12 @@ public final class UnconfirmedRecords {
                 : listed.withDetails(listed.details().withDoubt(doubt));
     }
 
-    private @Nullable Instance ownLike(Instance listed) {
+    private @Nullable ServiceInstance ownLike(ServiceInstance listed) {
         return own.getOrDefault(listed.service(), Map.of()).get(listed.id());
     }
 
-    private boolean isOverruled(Instance listed) {
-        Instance latest = ownLike(listed);
+    private boolean isOverruled(ServiceInstance listed) {
+        ServiceInstance latest = ownLike(listed);
         if (latest == null) {
             return false;
         }

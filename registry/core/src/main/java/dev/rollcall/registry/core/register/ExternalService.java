@@ -15,7 +15,6 @@ import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
@@ -24,6 +23,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.json.JsonObject;
@@ -213,7 +213,7 @@ public record ExternalService(
      *
      * @param stored the instance of the previous definition, whose override and health continue; null for none
      */
-    public Instance instanceAfter(@Nullable Instance stored) {
+    public ServiceInstance instanceAfter(@Nullable ServiceInstance stored) {
         ServiceDefinition served = SavedDefinitions.served(definition);
         InstanceDetails earlier = stored == null ? InstanceDetails.NONE : stored.details();
         List<CheckSummary> checks = new ArrayList<>();
@@ -240,12 +240,12 @@ public record ExternalService(
         List<Status> own = checks.stream().map(CheckSummary::status).toList();
         Status status =
                 earlier.override().maintenance() != null ? Status.DRAINING : host.worst(HealthChecks.worst(own));
-        Instance tagged = CheckTags.apply(
-                Instance.of(definition, status, new AgentIdentity(node, 0)),
+        ServiceInstance tagged = CheckTags.apply(
+                ServiceInstance.of(definition, status, new AgentIdentity(node, 0)),
                 tag -> stored != null && CheckTags.continues(stored, definition, tag));
         boolean stillFails =
                 stored != null && status == Status.CRITICAL && stored.hostPort().equals(tagged.hostPort());
-        Instance full = earlier.override()
+        ServiceInstance full = earlier.override()
                 .applyTo(tagged.withDetails(new InstanceDetails(
                         stored != null && stored.status() == status ? earlier.reason() : "",
                         checks,

@@ -2,11 +2,11 @@ package dev.rollcall.registry.core.register;
 
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.core.checks.ReportedStatus;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Origin;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.Future;
@@ -80,7 +80,7 @@ final class InstanceModes {
     }
 
     /** Continues with the record of an external instance, which is all that its previous checker has left. */
-    void takeOver(Instance earlier) {
+    void takeOver(ServiceInstance earlier) {
         setDrainUser(earlier.details().users().drain());
         drainedOnce = !users.drain().isEmpty();
         setOverride(earlier.details().override());

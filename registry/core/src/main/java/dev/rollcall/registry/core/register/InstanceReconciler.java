@@ -10,8 +10,8 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckTags;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -115,7 +115,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         this.shared = shared;
         this.agent = shared.agent();
         this.desired = desired;
-        Instance instance = desired.instance(agent);
+        ServiceInstance instance = desired.instance(agent);
         this.keys = new InstanceKeys(shared, instance.service(), instance.id(), this);
     }
 
@@ -311,8 +311,8 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (!(cause instanceof KeyValueException refused && refused.isFull()) || isStopped() || !keys.loaded()) {
             return Future.failedFuture(cause);
         }
-        Instance wanted = desired.instance(agent);
-        Instance stored = ownRecord();
+        ServiceInstance wanted = desired.instance(agent);
+        ServiceInstance stored = ownRecord();
         boolean unhealthy = !wanted.isEndpoint() && desired.goal() == Goal.PRESENT;
         List<InstanceKeys.TrackedKey> wrong = new ArrayList<>(keys.previousKeys());
         wrong.removeIf(key -> leases.stream().noneMatch(lease -> key.isAttachedTo(lease.id())));
@@ -330,7 +330,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         });
     }
 
-    private static boolean hasMoved(Instance stored, Instance wanted) {
+    private static boolean hasMoved(ServiceInstance stored, ServiceInstance wanted) {
         return !stored.hostPort().equals(wanted.hostPort())
                 || !wanted.ports().entrySet().containsAll(stored.ports().entrySet());
     }
@@ -398,7 +398,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (isStopped()) {
             return Future.succeededFuture();
         }
-        Instance wanted = desired.instance(agent);
+        ServiceInstance wanted = desired.instance(agent);
         updateKeys(wanted);
         if (!keys.loaded() || desired.goal() == Goal.UNCHANGED) {
             return Future.succeededFuture();
@@ -414,7 +414,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (shared.siteRefusal() != null) {
             return leaveSite();
         }
-        Instance stored = storedInstance();
+        ServiceInstance stored = storedInstance();
         if (earlierRun == EarlierRun.UNKNOWN && !keys.isAssumed()) {
             adjustEpoch(stored);
             wanted = desired.instance(agent);
@@ -470,7 +470,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      */
     private Future<Void> leaveSite() {
         Pair record = keys.instance().pair();
-        Instance own = ownRecord();
+        ServiceInstance own = ownRecord();
         if (record != null
                 && own != null
                 && own.status() != Status.DRAINING
@@ -482,7 +482,8 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     /** An external record says more than a checker without results knows. A missing one may have been deleted as dead. */
-    private static boolean awaitsProbes(@Nullable Instance stored, Instance wanted, @Nullable InstanceRequest request) {
+    private static boolean awaitsProbes(
+            @Nullable ServiceInstance stored, ServiceInstance wanted, @Nullable InstanceRequest request) {
         if (stored == null) {
             return wanted.isEndpoint();
         }
@@ -491,12 +492,13 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     /** @param stored the record, as long as some checks have no result; otherwise null */
-    private Future<Void> writeUnderLease(Instance wanted, @Nullable Instance stored) {
-        Instance earlier =
+    private Future<Void> writeUnderLease(ServiceInstance wanted, @Nullable ServiceInstance stored) {
+        ServiceInstance earlier =
                 stored != null && stored.agent().epoch() < agent.epoch() && stored.isEndpoint() ? stored : null;
         boolean handedOver = earlierRun == EarlierRun.HANDED_OVER;
         // After a handover the checks continue with their statuses, so only a new one has to be awaited.
-        Instance instance = earlier != null && (!handedOver || wanted.status() == Status.STARTING) ? earlier : wanted;
+        ServiceInstance instance =
+                earlier != null && (!handedOver || wanted.status() == Status.STARTING) ? earlier : wanted;
         if (shared.leases().handoverLease() != 0) {
             return write(instance, null, shared.leases().handoverLease());
         }
@@ -510,13 +512,13 @@ final class InstanceReconciler implements SharedLease.Holder {
         return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(instance, lease, lease.id());
     }
 
-    private @Nullable Instance ownRecord() {
-        Instance stored = storedInstance();
+    private @Nullable ServiceInstance ownRecord() {
+        ServiceInstance stored = storedInstance();
         return stored != null && owns(stored) ? stored : null;
     }
 
     /** An external service belongs to the agent that checks it. */
-    private boolean owns(Instance stored) {
+    private boolean owns(ServiceInstance stored) {
         return stored.details().origin() == shared.origin() && (shared.isExternal() || agent.owns(stored.agent()));
     }
 
@@ -551,7 +553,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         });
     }
 
-    private void updateKeys(Instance instance) {
+    private void updateKeys(ServiceInstance instance) {
         if (keys.follow(instance.service(), instance.id())) {
             earlierRun = EarlierRun.UNKNOWN;
         }
@@ -561,7 +563,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      * Raises the epoch above that of a record found by the first read: an earlier run of this agent wrote it, even if
      * the clock has been set back since. A higher epoch that appears later belongs to a newer run.
      */
-    private void adjustEpoch(@Nullable Instance stored) {
+    private void adjustEpoch(@Nullable ServiceInstance stored) {
         earlierRun = EarlierRun.ENDED;
         if (stored == null && shared.isExternal()) {
             desired.foundDeleted();
@@ -578,7 +580,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         }
     }
 
-    private Future<Void> write(Instance instance, @Nullable SharedLease lease, long leaseId) {
+    private Future<Void> write(ServiceInstance instance, @Nullable SharedLease lease, long leaseId) {
         JsonObject json = InstanceRecord.encode(instance);
         boolean handingOver = !shared.isExternal() && leaseId == shared.leases().handoverLease();
         String record = asStored((handingOver ? InstanceRecord.handedOver(json) : json).encode());
@@ -623,8 +625,8 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     /** Whether a check has changed the status or the tags since this step began. Another step then follows. */
-    private boolean isSuperseded(Instance written) {
-        Instance now = progress == Progress.STEP_AND_ANOTHER ? desired.instance(agent) : written;
+    private boolean isSuperseded(ServiceInstance written) {
+        ServiceInstance now = progress == Progress.STEP_AND_ANOTHER ? desired.instance(agent) : written;
         return now.status() != written.status() || !now.tags().equals(written.tags());
     }
 
@@ -634,7 +636,7 @@ final class InstanceReconciler implements SharedLease.Holder {
     }
 
     /** The store contains this instance. */
-    private void markRegistered(Instance instance) {
+    private void markRegistered(ServiceInstance instance) {
         desired.stored(instance);
         leaveLeases(1);
         keys.forgetPreviousKeys();
@@ -679,7 +681,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         });
     }
 
-    private Future<Void> handleConflict(Instance stored, Instance wanted) {
+    private Future<Void> handleConflict(ServiceInstance stored, ServiceInstance wanted) {
         AgentIdentity other = stored.agent();
         state = RegistrationState.CONFLICT;
         loggedStatus = null;
@@ -710,7 +712,7 @@ final class InstanceReconciler implements SharedLease.Holder {
      * Returns the instance record in the store. A record that cannot be decoded counts as absent: no agent wrote it and
      * no client can use it.
      */
-    private @Nullable Instance storedInstance() {
+    private @Nullable ServiceInstance storedInstance() {
         Pair pair = keys.instance().pair();
         return pair == null ? null : InstanceRecord.decodeOrNull(pair.key(), pair.value());
     }

@@ -11,8 +11,8 @@ import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.ReadBarrier;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -66,12 +66,13 @@ public final class InstanceRequests {
     }
 
     /** Changes the override of an instance. Returns the instance when its owner has saved and applied the change. */
-    public Future<Instance> override(String service, String id, OverrideChange change, StoreWriter writer) {
+    public Future<ServiceInstance> override(String service, String id, OverrideChange change, StoreWriter writer) {
         return apply(service, id, change, writer).map(Applied::instance);
     }
 
     /** Like {@link #override}, and then waits for the drain delay of the owner. */
-    public Future<Instance> overrideAndWait(String service, String id, OverrideChange change, StoreWriter writer) {
+    public Future<ServiceInstance> overrideAndWait(
+            String service, String id, OverrideChange change, StoreWriter writer) {
         return apply(service, id, change, writer)
                 .compose(applied -> after(applied.drainDelayMs()).map(applied.instance()));
     }
@@ -91,7 +92,7 @@ public final class InstanceRequests {
         return open == null ? record : open.addTo(record);
     }
 
-    private record Applied(Instance instance, long drainDelayMs) {}
+    private record Applied(ServiceInstance instance, long drainDelayMs) {}
 
     /** @param record with the reply, or after the change */
     private record Reply(Pair record, long drainDelayMs) {}
@@ -103,7 +104,7 @@ public final class InstanceRequests {
             }
             return send(service, id, change, "", writer).compose(reply -> {
                 Pair record = reply.record();
-                Instance changed = InstanceRecord.decode(record.key(), record.value());
+                ServiceInstance changed = InstanceRecord.decode(record.key(), record.value());
                 return shown(service, record.modRevision()).map(new Applied(changed, reply.drainDelayMs()));
             });
         });
@@ -228,7 +229,7 @@ public final class InstanceRequests {
             if (elapsedMs() > OWNER_TIMEOUT_MS) {
                 return Future.failedFuture(busy());
             }
-            Instance instance = InstanceRecord.decode(key, record.value());
+            ServiceInstance instance = InstanceRecord.decode(key, record.value());
             String agent = instance.agent().id();
             if (instance.details().imported()) {
                 if (request.publicKey().isEmpty()) {

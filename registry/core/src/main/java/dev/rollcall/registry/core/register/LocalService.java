@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.register;
 
 import dev.rollcall.registry.core.checks.CheckView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param ownAddress whether its definition has an address, so that it does not use that of the host
  */
 public record LocalService(
-        Instance instance,
+        ServiceInstance instance,
         boolean addressKnown,
         boolean configured,
         @Nullable String maintenance,

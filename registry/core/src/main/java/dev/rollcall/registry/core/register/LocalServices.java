@@ -9,8 +9,8 @@ import dev.rollcall.registry.core.table.ReadBarrier;
 import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.TableReview;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.nio.file.Path;
@@ -222,7 +222,7 @@ public final class LocalServices {
         }
 
         @Override
-        public void overrule(Instance latest, boolean written) {
+        public void overrule(ServiceInstance latest, boolean written) {
             review.overrule(latest, written);
         }
 

@@ -15,12 +15,12 @@ import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.platform.loop.EventLoop;
@@ -118,7 +118,7 @@ final class OwnedInstance {
         default void foundOwnName() {}
 
         /** See {@link dev.rollcall.registry.core.table.TableReview#overrule}. */
-        default void overrule(Instance latest, boolean written) {}
+        default void overrule(ServiceInstance latest, boolean written) {}
     }
 
     /**
@@ -420,14 +420,14 @@ final class OwnedInstance {
     }
 
     /** The store has this record of the instance. */
-    void stored(Instance instance) {
+    void stored(ServiceInstance instance) {
         if (state != State.STOPPED) {
             warmUp.stored(instance);
         }
     }
 
     /** Another checker of an external service may have written this record, and what it says counts. */
-    void adopt(Instance stored) {
+    void adopt(ServiceInstance stored) {
         modes.takeOver(stored);
         if (!checks.failed()) {
             warmUp.catchUp(WarmUp.stepAfter(stored, definition.port(), definition.address()));
@@ -527,7 +527,7 @@ final class OwnedInstance {
     }
 
     /** Another owner has the id. Returns whether the instance continues with another one. */
-    boolean giveWayTo(Instance other) {
+    boolean giveWayTo(ServiceInstance other) {
         String address = String.valueOf(definition.address());
         String distinct = definition.distinctId(address);
         boolean sameEndpoint = other.address().equalsIgnoreCase(address) && other.port() == definition.port();
@@ -557,15 +557,15 @@ final class OwnedInstance {
     }
 
     /** Returns the instance as this agent would write it. */
-    Instance instance(AgentIdentity agent) {
+    ServiceInstance instance(AgentIdentity agent) {
         return WarmUp.atStep(withFullWeight(agent), warmUp.step());
     }
 
-    private Instance withFullWeight(AgentIdentity agent) {
+    private ServiceInstance withFullWeight(AgentIdentity agent) {
         Status status = status();
         // Every reader of the service sees the record, but targets and outputs of checks are for its owners.
         boolean open = !shared.user().exists();
-        Instance own = CheckTags.apply(Instance.of(definition, status, agent), checks::passes)
+        ServiceInstance own = CheckTags.apply(ServiceInstance.of(definition, status, agent), checks::passes)
                 .withDetails(new InstanceDetails(
                         modes.nextReason(status, checkReason(open)),
                         open ? checks.summaries() : checks.summariesWithoutTargets(),
@@ -603,7 +603,7 @@ final class OwnedInstance {
     }
 
     /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
-    void found(Instance earlier, boolean handedOver) {
+    void found(ServiceInstance earlier, boolean handedOver) {
         boolean external = shared.isExternal();
         boolean continues =
                 !isSuccessor && earlier.address().equals(definition.address()) && earlier.port() == definition.port();

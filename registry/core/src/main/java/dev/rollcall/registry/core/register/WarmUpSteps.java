@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.register;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.platform.loop.EventLoop;
 
@@ -49,7 +49,7 @@ final class WarmUpSteps {
     }
 
     /** The store has this record. */
-    void stored(Instance instance) {
+    void stored(ServiceInstance instance) {
         WarmUp stored = WarmUp.of(instance);
         if (!instance.isEndpoint()) {
             pause();

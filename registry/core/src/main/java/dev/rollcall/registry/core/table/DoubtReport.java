@@ -1,8 +1,8 @@
 package dev.rollcall.registry.core.table;
 
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -46,8 +46,8 @@ public final class DoubtReport {
         for (TableReview.Reviewed source : sources) {
             for (String service : source.records().services()) {
                 ServiceView view = source.table().snapshot().view(service);
-                List<Instance> differing = new ArrayList<>();
-                for (Instance instance : view.instances()) {
+                List<ServiceInstance> differing = new ArrayList<>();
+                for (ServiceInstance instance : view.instances()) {
                     Doubt doubt = instance.details().doubt();
                     counts.merge(doubt.reason(), 1, Integer::sum);
                     failed += doubt.reach().hasFailed() ? 1 : 0;
@@ -67,8 +67,8 @@ public final class DoubtReport {
         log(lines, nowMs);
     }
 
-    private static String describe(ServiceView view, List<Instance> differing) {
-        Instance first = differing.get(0);
+    private static String describe(ServiceView view, List<ServiceInstance> differing) {
+        ServiceInstance first = differing.get(0);
         Doubt doubt = first.details().doubt();
         String why = doubt.reach().hasFailed()
                 ? Rank.explain(first, Split.NONE)

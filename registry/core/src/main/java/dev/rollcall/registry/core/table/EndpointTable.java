@@ -11,8 +11,8 @@ import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.core.table.records.OmissionWatch;
 import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.core.table.records.TableScope;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -150,7 +150,8 @@ public final class EndpointTable implements Lookup {
      * @param adapter gets the value of each record with its instance, and returns what the table holds
      * @param listener receives the changed services on the table's loop, in the same task that has changed them
      */
-    void ofSite(String site, BiFunction<String, Instance, Instance> adapter, Consumer<Set<String>> listener) {
+    void ofSite(
+            String site, BiFunction<String, ServiceInstance, ServiceInstance> adapter, Consumer<Set<String>> listener) {
         sites.close();
         protection.ofSite(site);
         lists.reader().ofSite(site, adapter);

@@ -6,8 +6,8 @@ import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.core.table.records.RecordReader;
 import dev.rollcall.registry.core.table.records.TableScope;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -76,7 +76,7 @@ public final class InstancePages {
     }
 
     private List<ServiceView> views(List<Pair> pairs) {
-        Map<String, List<Instance>> services = new LinkedHashMap<>();
+        Map<String, List<ServiceInstance>> services = new LinkedHashMap<>();
         Map<String, ServiceRules> rules = new HashMap<>(lastRules);
         for (Pair pair : pairs) {
             String ruled = ServiceRules.serviceOf(pair.key());
@@ -89,7 +89,7 @@ public final class InstancePages {
                 rules.putAll(lastRules);
                 continue;
             }
-            Instance instance =
+            ServiceInstance instance =
                     candidates.test(pair.value()) ? InstanceRecord.decodeOrNull(pair.key(), pair.value()) : null;
             if (instance != null) {
                 services.computeIfAbsent(instance.service(), name -> new ArrayList<>())

@@ -5,8 +5,8 @@ import dev.rollcall.registry.core.table.records.SavedListsFile;
 import dev.rollcall.registry.core.table.records.SavedTime;
 import dev.rollcall.registry.core.table.records.ServiceUses;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -295,7 +295,7 @@ final class ListSaver {
             tables.forEach((site, ofSite) -> {
                 TableSnapshot snapshot = ofSite.snapshot();
                 if (snapshot.holds(name) && !snapshot.isIncomplete(name) && !hasOnlySuspects(local.view(name))) {
-                    List<Instance> instances = ofSite.model.lists.instances(name);
+                    List<ServiceInstance> instances = ofSite.model.lists.instances(name);
                     byService
                             .computeIfAbsent(name, first -> new ArrayList<>())
                             .add(new SavedListsFile.Stored(
@@ -313,6 +313,6 @@ final class ListSaver {
     private boolean hasOnlySuspects(ServiceView view) {
         return view.isProtected()
                 && view.failover().isEmpty()
-                && table.model.lists.instances(view.name()).stream().noneMatch(Instance::isEndpoint);
+                && table.model.lists.instances(view.name()).stream().noneMatch(ServiceInstance::isEndpoint);
     }
 }

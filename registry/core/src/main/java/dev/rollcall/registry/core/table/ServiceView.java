@@ -5,8 +5,8 @@ import dev.rollcall.registry.core.table.ranks.Ranks;
 import dev.rollcall.registry.core.table.ranks.SiteMerge;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 public record ServiceView(
         String name,
         long index,
-        List<Instance> instances,
-        List<Instance> endpoints,
+        List<ServiceInstance> instances,
+        List<ServiceInstance> endpoints,
         int suspects,
         ServiceRules rules,
         Map<String, ServiceView> failover,
@@ -61,14 +61,14 @@ public record ServiceView(
     }
 
     /** Creates a view; the endpoints are selected from the instances. */
-    public static ServiceView of(String name, long index, List<Instance> instances) {
+    public static ServiceView of(String name, long index, List<ServiceInstance> instances) {
         return of(name, index, instances, ServiceRules.NONE);
     }
 
     /** Creates a view whose endpoints follow the rules of the service. */
-    public static ServiceView of(String name, long index, List<Instance> instances, ServiceRules rules) {
+    public static ServiceView of(String name, long index, List<ServiceInstance> instances, ServiceRules rules) {
         int suspects = 0;
-        for (Instance instance : instances) {
+        for (ServiceInstance instance : instances) {
             suspects += instance.status() == Status.SUSPECT ? 1 : 0;
         }
         return new ServiceView(
@@ -83,7 +83,7 @@ public record ServiceView(
     }
 
     /** Returns the view of some of the instances. The rules apply as if the others did not exist. */
-    public ServiceView with(List<Instance> some) {
+    public ServiceView with(List<ServiceInstance> some) {
         return of(name, index, some, rules);
     }
 
@@ -124,7 +124,7 @@ public record ServiceView(
     public List<String> failsOverTo() {
         return failover.values().stream()
                 .flatMap(list -> list.endpoints.stream())
-                .map(Instance::site)
+                .map(ServiceInstance::site)
                 .filter(site -> !site.isEmpty())
                 .distinct()
                 .sorted()
@@ -214,7 +214,7 @@ public record ServiceView(
 
     /** Returns the name as the first instance that has one has registered it; otherwise the label, {@link #name}. */
     public String registeredName() {
-        for (Instance instance : routed().instances) {
+        for (ServiceInstance instance : routed().instances) {
             if (!instance.registeredName().equals(name)) {
                 return instance.registeredName();
             }

@@ -4,7 +4,7 @@ import dev.rollcall.registry.core.liveness.LossConfirmation;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.liveness.SuspectKeeper;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -58,7 +58,7 @@ public final class Suspects {
      *
      * @param lost the instances, with the time since their loss in milliseconds
      */
-    public void restoreLosses(String service, Map<Instance, Long> lost) {
+    public void restoreLosses(String service, Map<ServiceInstance, Long> lost) {
         loop.run(() -> {
             if (table.snapshot().service(service).endpoints().isEmpty()) {
                 addLosses(service, lost);
@@ -67,7 +67,7 @@ public final class Suspects {
     }
 
     /** Like {@link #restoreLosses}, on the table's loop, and also for a service with endpoints. */
-    public void addLosses(String service, Map<Instance, Long> lost) {
+    public void addLosses(String service, Map<ServiceInstance, Long> lost) {
         keeper.add(service, lost);
     }
 }

@@ -9,7 +9,7 @@ import dev.rollcall.registry.core.liveness.Prober;
 import dev.rollcall.registry.core.liveness.UnconfirmedRecords;
 import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.storage.api.pacing.Crowd;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ public final class TableReview {
      *
      * @param written whether the store has them, so that they only replace those of an earlier call
      */
-    public void overrule(Instance latest, boolean written) {
+    public void overrule(ServiceInstance latest, boolean written) {
         loop.run(() -> {
             if (local.model.corrections.unconfirmed().overrule(latest, written)) {
                 // A table has its lists before it is ready, while it waits for those of other sites.
@@ -108,7 +108,7 @@ public final class TableReview {
     }
 
     /** Sets the instances whose guessed address leads to another container on this host. The table's loop runs the test. */
-    public void setHidden(Predicate<Instance> instances) {
+    public void setHidden(Predicate<ServiceInstance> instances) {
         if (round != null) {
             loop.run(() -> round.setHidden(instances));
         }

@@ -13,7 +13,7 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
@@ -80,7 +80,7 @@ class EarlierLossesTest {
         assertEquals(
                 List.of("b", "c", "d"),
                 started.all().snapshot().service("lost").endpoints().stream()
-                        .map(Instance::id)
+                        .map(ServiceInstance::id)
                         .toList());
     }
 
@@ -95,7 +95,7 @@ class EarlierLossesTest {
         for (String id : ids) {
             long lease = Await.value(store.grant(10)).leaseId();
             leases.add(lease);
-            Instance instance = Records.instance(service, id, "10.0.0." + leases.size(), status);
+            ServiceInstance instance = Records.instance(service, id, "10.0.0." + leases.size(), status);
             Put put = new Put(Records.key(service, id), Records.value(instance), lease);
             Await.value(store.txn(List.of(), List.of(put), List.of()));
         }
@@ -110,7 +110,7 @@ class EarlierLossesTest {
     private static String show(EndpointTable table) {
         return table.all().snapshot().services().stream()
                 .map(service -> service.name() + " "
-                        + service.instances().stream().map(Instance::id).toList())
+                        + service.instances().stream().map(ServiceInstance::id).toList())
                 .toList()
                 .toString();
     }

@@ -20,8 +20,8 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.platform.loop.EventLoop;
@@ -83,7 +83,7 @@ class HistoryTest {
     @Test
     void namesWhatHasChangedInADefinition() {
         start("a");
-        Instance.Builder instance = Instance.builder("orders", "o1", new AgentIdentity("x", 1))
+        ServiceInstance.Builder instance = ServiceInstance.builder("orders", "o1", new AgentIdentity("x", 1))
                 .address("127.0.0.1", 80)
                 .tags(List.of("http", "v1"))
                 .meta(Map.of("team", "a", "version", "1"));
@@ -100,8 +100,8 @@ class HistoryTest {
     @Test
     void stepsOfAWarmUpAndAnOpenPortAreNoEvents() {
         start("a");
-        Instance instance = Records.instance("orders", "o1", "10.0.0.1", Status.PASSING);
-        Instance failing = instance.withStatus(Status.CRITICAL);
+        ServiceInstance instance = Records.instance("orders", "o1", "10.0.0.1", Status.PASSING);
+        ServiceInstance failing = instance.withStatus(Status.CRITICAL);
         for (int step = WarmUp.FIRST; step <= WarmUp.DONE; step++) {
             store.put(Records.key("orders", "o1"), Records.value(Records.warmingUp(instance, step)));
         }
@@ -486,7 +486,8 @@ class HistoryTest {
     }
 
     private void put(String service, String id, Status status, String reason, long lease) {
-        Instance instance = Records.instance(service, id, status).withDetails(InstanceDetails.NONE.withReason(reason));
+        ServiceInstance instance =
+                Records.instance(service, id, status).withDetails(InstanceDetails.NONE.withReason(reason));
         Op put = new Put(Records.key(service, id), Records.value(instance), lease);
         Await.value(store.txn(List.of(), List.of(put, new Delete("none")), List.of()));
     }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import java.util.Objects;
@@ -28,7 +28,7 @@ class InstanceUsersTest {
     }
 
     private String put(Status status, String drainUser) {
-        Instance instance = Instance.builder("web", "a", new AgentIdentity("n1", 1))
+        ServiceInstance instance = ServiceInstance.builder("web", "a", new AgentIdentity("n1", 1))
                 .address("10.0.0.1", 80)
                 .status(status)
                 .details(InstanceDetails.NONE.withUsers(new InstanceUsers("alice", drainUser)))

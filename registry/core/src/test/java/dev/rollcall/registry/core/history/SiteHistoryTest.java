@@ -12,8 +12,8 @@ import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.OnDemand;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -174,7 +174,7 @@ class SiteHistoryTest {
     }
 
     private void copy(String service) {
-        Instance instance = Instance.builder(service, "w", new AgentIdentity("x", 1))
+        ServiceInstance instance = ServiceInstance.builder(service, "w", new AgentIdentity("x", 1))
                 .address("127.0.0.1", 80)
                 .status(Status.PASSING)
                 .build();

@@ -3,7 +3,7 @@ package dev.rollcall.registry.core.liveness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.core.fixture.Records;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,12 +23,12 @@ class StoredAddressesTest {
 
     private List<String> idsAround(String id, int limit) {
         return stored.at(instance(id, "10.0.0.2"), limit).stream()
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .sorted()
                 .toList();
     }
 
-    private static Instance instance(String id, String address) {
+    private static ServiceInstance instance(String id, String address) {
         return Records.instance("orders", id, address, Status.PASSING);
     }
 }

@@ -11,10 +11,10 @@ import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.checks.CheckResult;
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.register.ManualCluster.Agent;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
@@ -59,12 +59,12 @@ class InstanceRequestsTest {
                 List.of("set"));
     }
 
-    private Function<Agent, Future<Instance>> override(InstanceOverride set, Part... ended) {
+    private Function<Agent, Future<ServiceInstance>> override(InstanceOverride set, Part... ended) {
         return agent -> agent.requests.override(
                 "web", "w1", new OverrideChange(set, Set.of(ended), "done", "ann"), cluster.writer);
     }
 
-    private Instance web() {
+    private ServiceInstance web() {
         return cluster.stored("web", "w1");
     }
 
@@ -198,10 +198,10 @@ class InstanceRequestsTest {
         Agent first = cluster.start("first");
         Agent second = cluster.start("second");
         owner.pause();
-        Future<Instance> weight = first.get(
+        Future<ServiceInstance> weight = first.get(
                 agent -> Future.succeededFuture(override(set(Part.WEIGHT, null)).apply(agent)));
         cluster.advance(ofSeconds(1));
-        Future<Instance> tags = second.get(
+        Future<ServiceInstance> tags = second.get(
                 agent -> Future.succeededFuture(override(set(Part.TAGS, null)).apply(agent)));
         cluster.store.losingResponses(true);
         owner.resume();

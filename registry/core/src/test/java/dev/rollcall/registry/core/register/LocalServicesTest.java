@@ -21,10 +21,10 @@ import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
@@ -68,7 +68,7 @@ class LocalServicesTest {
         Registry registry = start("n1", 1);
         awaitStatus(Status.PASSING);
         Await.until("endpoint", () -> store.get(ENDPOINT) != null);
-        Instance instance = stored();
+        ServiceInstance instance = stored();
         assertEquals("127.0.0.1", instance.address());
         assertEquals(service.actualPort(), instance.port());
         assertEquals(new AgentIdentity("n1", 1), instance.agent());
@@ -491,20 +491,20 @@ class LocalServicesTest {
 
     private void awaitStatus(Status status) {
         Await.until("status " + status, () -> {
-            Instance instance = storedOrNull();
+            ServiceInstance instance = storedOrNull();
             return instance != null && instance.status() == status;
         });
     }
 
-    private Instance stored() {
-        Instance instance = storedOrNull();
+    private ServiceInstance stored() {
+        ServiceInstance instance = storedOrNull();
         if (instance == null) {
             throw new AssertionError("no record");
         }
         return instance;
     }
 
-    private @Nullable Instance storedOrNull() {
+    private @Nullable ServiceInstance storedOrNull() {
         String value = store.get(INSTANCE);
         try {
             return value == null ? null : InstanceRecord.decode(INSTANCE, value);

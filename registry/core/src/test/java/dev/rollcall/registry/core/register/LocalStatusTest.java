@@ -22,8 +22,8 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -429,7 +429,7 @@ class LocalStatusTest {
         return value(services.instances().list()).get(0);
     }
 
-    private Instance instance() {
+    private ServiceInstance instance() {
         return local().instance();
     }
 

@@ -17,9 +17,9 @@ import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -188,7 +188,7 @@ public final class ManualCluster implements AutoCloseable {
         }
     }
 
-    public Instance stored(String service, String id) {
+    public ServiceInstance stored(String service, String id) {
         String key = InstanceRecord.instanceKey(service, id);
         return InstanceRecord.decode(key, Objects.requireNonNull(store.get(key), key));
     }

@@ -11,9 +11,9 @@ import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -66,7 +66,7 @@ class PortWatchTest {
 
     private String after(Duration time) {
         cluster.advance(time);
-        Instance stored = cluster.stored("web", "w");
+        ServiceInstance stored = cluster.stored("web", "w");
         return stored.status().text() + (stored.details().failure() == Failure.PORT_OPEN ? ", port open" : "");
     }
 

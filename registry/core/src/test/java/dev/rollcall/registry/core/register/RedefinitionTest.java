@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.registry.core.register.ManualCluster.Agent;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -62,7 +62,7 @@ class RedefinitionTest {
         agent = cluster.restart(agent, "a", ofSeconds(1), configured);
     }
 
-    private Instance stored() {
+    private ServiceInstance stored() {
         cluster.advance(ofSeconds(1));
         return cluster.stored("web", "w");
     }

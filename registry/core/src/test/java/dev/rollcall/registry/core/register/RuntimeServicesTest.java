@@ -17,10 +17,10 @@ import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
@@ -220,7 +220,7 @@ class RuntimeServicesTest {
         Await.until("status " + status, () -> store.get(INSTANCE) != null && stored().status() == status);
     }
 
-    private Instance stored() {
+    private ServiceInstance stored() {
         String value = store.get(INSTANCE);
         return InstanceRecord.decode(INSTANCE, value == null ? "" : value);
     }

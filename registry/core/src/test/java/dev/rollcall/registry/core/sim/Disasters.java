@@ -6,8 +6,8 @@ import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
@@ -185,12 +185,12 @@ final class Disasters {
         var unused = exists ? withoutQuorum.remove(site) : withoutQuorum.add(site);
     }
 
-    private boolean serves(Instance instance) {
+    private boolean serves(ServiceInstance instance) {
         return east.connectTo(instance.hostPort()) == Outcome.PASS;
     }
 
     /** Returns the instances that an agent holds of the sites that the rule allows. */
-    private List<Instance> known(SimulatedSite.Node node) {
+    private List<ServiceInstance> known(SimulatedSite.Node node) {
         Stream<AllServices> copies =
                 ruled.stream().map(site -> node.table.sites().copies(site).result());
         return Stream.concat(Stream.of(node.table.all()), copies)
@@ -205,11 +205,12 @@ final class Disasters {
     /** Invariant: if an allowed instance that an agent knows serves, its list has such instances and no others. */
     private void checkServes(SimulatedSite.Node node) {
         ServiceView list = list(node);
-        List<Instance> serving = known(node).stream().filter(this::serves).toList();
+        List<ServiceInstance> serving =
+                known(node).stream().filter(this::serves).toList();
         boolean right = !list.endpoints().isEmpty() && list.endpoints().stream().allMatch(this::serves);
         require(serving.isEmpty() || right, node, "has not found the instances that serve");
         // The agent cannot know that the program at a reopened address is the same one.
-        List<Instance> trusted = serving.stream()
+        List<ServiceInstance> trusted = serving.stream()
                 .filter(one -> one.details().doubt().reach() != Doubt.Reach.REOPENED)
                 .toList();
         require(
@@ -225,7 +226,7 @@ final class Disasters {
         require(list.standby().endpoints().stream().allMatch(this::serves), node, "has a dead standby");
     }
 
-    private static boolean isWithdrawn(ServiceView list, Instance instance) {
+    private static boolean isWithdrawn(ServiceView list, ServiceInstance instance) {
         return instance.hasTag(CANARY) && list.rules().split().percents().getOrDefault(CANARY, 1) == 0;
     }
 
@@ -242,9 +243,9 @@ final class Disasters {
         ServiceView list = list(blocked);
         List<String> confirmed = east.store.instances().values().stream()
                 .filter(one -> !withoutQuorum.contains(east) && !isWithdrawn(list, one))
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .toList();
-        Set<String> listed = list.endpoints().stream().map(Instance::id).collect(Collectors.toSet());
+        Set<String> listed = list.endpoints().stream().map(ServiceInstance::id).collect(Collectors.toSet());
         require(listed.containsAll(confirmed), blocked, "lacks some of the confirmed " + confirmed);
     }
 

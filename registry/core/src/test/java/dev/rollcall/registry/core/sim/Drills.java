@@ -1,8 +1,8 @@
 package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.sim.App.Reason;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.WarmUp;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,7 +59,7 @@ final class Drills {
         List<Integer> percents = new ArrayList<>();
         long[] sinceMs = {0};
         Runnable follow = () -> {
-            Instance stored = world.store.instances().get(app.key());
+            ServiceInstance stored = world.store.instances().get(app.key());
             int percent = stored == null || !stored.isEndpoint() ? 0 : Math.round(100f * stored.weight() / full);
             if (percent > 0 && (percents.isEmpty() || percents.get(percents.size() - 1) != percent)) {
                 world.require(world.events.nowMs() - sinceMs[0] >= stepMs, app + " leaves a step early: " + percents);
@@ -158,7 +158,8 @@ final class Drills {
         host.change(app, app.firstReport == null ? Reason.FAILED_PROBES : Reason.FAILED_REPORT, true);
         demoted.primary = false;
         world.events.run(REACTION_MS);
-        world.require(listed(host, app).noneMatch(Instance::isEndpoint), app + " stays healthy at its own agent");
+        world.require(
+                listed(host, app).noneMatch(ServiceInstance::isEndpoint), app + " stays healthy at its own agent");
         world.require(
                 listed(other, demoted).noneMatch(one -> one.hasTag(Routing.TAG)),
                 demoted + " keeps its tag at its own agent");
@@ -166,7 +167,7 @@ final class Drills {
         world.events.run(Simulation.CONVERGENCE_MS);
     }
 
-    private static Stream<Instance> listed(Host host, App app) {
+    private static Stream<ServiceInstance> listed(Host host, App app) {
         return ListInvariants.instances(
                         Objects.requireNonNull(host.agent).table.all().snapshot())
                 .stream()

@@ -6,9 +6,9 @@ import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.register.ExternalService;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,7 +116,7 @@ final class ExternalApps {
         InMemoryKeyValue keys = world.store.keys;
         for (Target target : targets) {
             String definition = keys.get(ExternalService.PREFIX + target);
-            Instance instance = world.store.instances().get(target.key());
+            ServiceInstance instance = world.store.instances().get(target.key());
             world.require(
                     matches(target, definition, instance),
                     target + " has the record " + instance + " for " + definition);
@@ -126,7 +126,7 @@ final class ExternalApps {
         }
     }
 
-    private static boolean matches(Target target, @Nullable String definition, @Nullable Instance instance) {
+    private static boolean matches(Target target, @Nullable String definition, @Nullable ServiceInstance instance) {
         if (definition == null || instance == null) {
             return definition == null && instance == null;
         }

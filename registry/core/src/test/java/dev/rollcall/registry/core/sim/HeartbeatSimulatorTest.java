@@ -9,9 +9,9 @@ import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -57,7 +57,7 @@ class HeartbeatSimulatorTest {
     }
 
     private Future<Void> register(int agent, String id, Status status) {
-        Instance instance = Instance.builder("web", id, new AgentIdentity("none", 0))
+        ServiceInstance instance = ServiceInstance.builder("web", id, new AgentIdentity("none", 0))
                 .address(id + ".web.east", 80)
                 .status(status)
                 .ttlSeconds(90)

@@ -6,9 +6,9 @@ import dev.rollcall.registry.core.sim.App.Reason;
 import dev.rollcall.registry.core.sim.App.State;
 import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -274,7 +274,7 @@ final class Host {
 
     /** Invariant: an agent never sends traffic to an instance whose check failed, or that was taken out. */
     void writing(Put put) {
-        Instance instance = SimulatedStore.decode(put.key(), put.value());
+        ServiceInstance instance = SimulatedStore.decode(put.key(), put.value());
         // A request leaves the status of a record as it is.
         if (instance == null || put.lease() == Put.SAME_LEASE || put.value().contains("\"request\"")) {
             return;

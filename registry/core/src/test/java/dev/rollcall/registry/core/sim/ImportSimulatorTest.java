@@ -7,10 +7,10 @@ import dev.rollcall.registry.core.imports.AbandonedImports;
 import dev.rollcall.registry.core.imports.Importer;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.Vertx;
@@ -45,7 +45,7 @@ class ImportSimulatorTest {
 
     private final Events events = new Events();
     private final SimulatedStore store = new SimulatedStore(VERTX, events);
-    private final Map<String, Instance> truth = new TreeMap<>();
+    private final Map<String, ServiceInstance> truth = new TreeMap<>();
     private final List<Replica> replicas = new ArrayList<>();
     private SplittableRandom random = new SplittableRandom(1);
 
@@ -101,7 +101,7 @@ class ImportSimulatorTest {
         }
 
         @Override
-        public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
+        public Collection<ServiceInstance> instancesOf(String service, Stream<ServiceInstance> stored) {
             return truth.values().stream()
                     .filter(one ->
                             current && identity.equals("first") && one.service().equals(service))
@@ -165,7 +165,7 @@ class ImportSimulatorTest {
         assertEquals(truth, store.instances());
         assertEquals(
                 truth.values().stream()
-                        .filter(Instance::isEndpoint)
+                        .filter(ServiceInstance::isEndpoint)
                         .map(one -> InstanceRecord.endpointKey(one.service(), one.id()))
                         .toList(),
                 store.keys.keys(InstanceRecord.ENDPOINTS));
@@ -302,7 +302,7 @@ class ImportSimulatorTest {
     @Test
     void recordOfAnotherOwnerStaysAndDamagedOnesReturn() {
         begin(2);
-        Instance foreign = Instance.builder("orders", "pod-3", new AgentIdentity("k8s", 0))
+        ServiceInstance foreign = ServiceInstance.builder("orders", "pod-3", new AgentIdentity("k8s", 0))
                 .address("10.0.0.9", 80)
                 .build();
         String key = set("orders", 3, Status.PASSING);

@@ -3,8 +3,8 @@ package dev.rollcall.registry.core.sim;
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.HashMap;
 import java.util.List;
@@ -31,13 +31,13 @@ final class ListInvariants {
         this.agent = agent;
     }
 
-    static List<Instance> instances(TableSnapshot snapshot) {
+    static List<ServiceInstance> instances(TableSnapshot snapshot) {
         return snapshot.services().stream()
                 .flatMap(view -> view.instances().stream())
                 .toList();
     }
 
-    static String key(Instance instance) {
+    static String key(ServiceInstance instance) {
         return InstanceRecord.instanceKey(instance.service(), instance.id());
     }
 
@@ -49,7 +49,7 @@ final class ListInvariants {
         if (!table.all().snapshot().equals(checked)) {
             long from = checked == null ? 0 : checked.revision();
             checked = table.all().snapshot();
-            List<Instance> instances = instances(checked);
+            List<ServiceInstance> instances = instances(checked);
             contents = checked.holdsAll()
                     ? List.of(SimulatedStore.digest(instances.stream()))
                     : World.SERVICES.stream()
@@ -64,7 +64,7 @@ final class ListInvariants {
         contents.forEach(content -> checkAge(table, content));
     }
 
-    private static boolean isOverruled(Instance instance) {
+    private static boolean isOverruled(ServiceInstance instance) {
         return instance.details().doubt().reason() == Doubt.Reason.OWN_CHECK;
     }
 
@@ -89,15 +89,15 @@ final class ListInvariants {
                 .filter(change -> !change.deleted() && change.pair().key().equals(key))
                 .reduce((earlier, later) -> later)
                 .map(change -> SimulatedStore.decode(key, change.pair().value()))
-                .filter(Instance::isEndpoint)
+                .filter(ServiceInstance::isEndpoint)
                 .isPresent();
     }
 
-    private void checkSuspects(List<Instance> instances, long from, long to) {
+    private void checkSuspects(List<ServiceInstance> instances, long from, long to) {
         Map<String, Status> before = statuses;
         statuses = new HashMap<>();
         instances.forEach(instance -> statuses.put(key(instance), instance.status()));
-        for (Instance suspect : instances) {
+        for (ServiceInstance suspect : instances) {
             if (suspect.status() != Status.SUSPECT) {
                 continue;
             }
@@ -107,7 +107,7 @@ final class ListInvariants {
             if ((last == Status.CRITICAL || last == Status.DRAINING) && !recovered(key(suspect), from, to)) {
                 throw world.violation(agent + " has made " + key(suspect) + " a suspect, which was " + last);
             }
-            for (Instance other : instances) {
+            for (ServiceInstance other : instances) {
                 if (other.status() != Status.SUSPECT
                         && !other.service().equals(suspect.service())
                         && other.port() == suspect.port()

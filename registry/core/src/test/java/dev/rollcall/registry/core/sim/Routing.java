@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.json.JsonObject;
@@ -40,7 +40,7 @@ final class Routing {
     }
 
     boolean isStoredAsPrimary(App app) {
-        Instance stored = world.store.instances().get(app.key());
+        ServiceInstance stored = world.store.instances().get(app.key());
         return stored != null && stored.isEndpoint() && stored.hasTag(TAG);
     }
 
@@ -81,8 +81,8 @@ final class Routing {
     /** Invariant: the primaries have the stored share. Without a valid split, or with an empty part, all keep their weights. */
     private void checkSplit(Host reader, ServiceView view) {
         String rules = world.store.keys.get(ServiceRules.key(view.name()));
-        List<Instance> healthy =
-                view.instances().stream().filter(Instance::isEndpoint).toList();
+        List<ServiceInstance> healthy =
+                view.instances().stream().filter(ServiceInstance::isEndpoint).toList();
         if (rules == null || rules.equals(JUNK) || weight(healthy, true) == 0 || weight(healthy, false) == 0) {
             world.require(view.endpoints().equals(healthy), reader.name + " splits " + view.name() + " by " + rules);
             return;
@@ -95,10 +95,10 @@ final class Routing {
         world.occurred(Feature.SPLIT_IN_EFFECT);
     }
 
-    private static int weight(List<Instance> endpoints, boolean primary) {
+    private static int weight(List<ServiceInstance> endpoints, boolean primary) {
         return endpoints.stream()
                 .filter(one -> one.hasTag(TAG) == primary)
-                .mapToInt(Instance::effectiveWeight)
+                .mapToInt(ServiceInstance::effectiveWeight)
                 .sum();
     }
 }

@@ -17,11 +17,11 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -254,7 +254,7 @@ final class SimulatedSite {
     }
 
     long set(String service, String id, Status status, Failure failure, String... tags) {
-        Instance instance = Instance.builder(service, id, new AgentIdentity(name + "-" + id, 1))
+        ServiceInstance instance = ServiceInstance.builder(service, id, new AgentIdentity(name + "-" + id, 1))
                 .address(id + "." + service + "." + name, 80)
                 .status(status)
                 .tags(List.of(tags))

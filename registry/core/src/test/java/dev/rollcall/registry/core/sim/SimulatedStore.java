@@ -2,9 +2,9 @@ package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -37,8 +37,8 @@ final class SimulatedStore {
     /** When the store last had the content with a {@link #digest}. */
     private final Map<Long, Long> contentEndedMs = new HashMap<>();
 
-    private Map<Pair, Instance> decoded = new HashMap<>();
-    private SortedMap<String, Instance> instances = new TreeMap<>();
+    private Map<Pair, ServiceInstance> decoded = new HashMap<>();
+    private SortedMap<String, ServiceInstance> instances = new TreeMap<>();
     private Set<Long> digests = digests(List.of());
     private long observedRevision;
     private long changedMs;
@@ -54,7 +54,7 @@ final class SimulatedStore {
     }
 
     /** Identifies a set of instances. A suspect can hide the record of a starting instance, so both are left out. */
-    static long digest(Stream<Instance> instances) {
+    static long digest(Stream<ServiceInstance> instances) {
         return instances
                 .filter(instance -> instance.status() != Status.SUSPECT && instance.status() != Status.STARTING)
                 .mapToLong(instance -> {
@@ -73,20 +73,20 @@ final class SimulatedStore {
     }
 
     /** Identifies the instances of one service among these, also if it has none. */
-    static long digest(String service, Collection<Instance> instances) {
+    static long digest(String service, Collection<ServiceInstance> instances) {
         return service.hashCode()
                 + digest(
                         instances.stream().filter(instance -> instance.service().equals(service)));
     }
 
-    private static Set<Long> digests(Collection<Instance> instances) {
+    private static Set<Long> digests(Collection<ServiceInstance> instances) {
         return Stream.concat(
                         Stream.of(digest(instances.stream())),
                         World.SERVICES.stream().map(service -> digest(service, instances)))
                 .collect(Collectors.toSet());
     }
 
-    static @Nullable Instance decode(String key, String value) {
+    static @Nullable ServiceInstance decode(String key, String value) {
         try {
             return key.startsWith(InstanceRecord.INSTANCES) ? InstanceRecord.decode(key, value) : null;
         } catch (InvalidServiceException junk) {
@@ -95,7 +95,7 @@ final class SimulatedStore {
     }
 
     /** The valid records, by key. */
-    SortedMap<String, Instance> instances() {
+    SortedMap<String, ServiceInstance> instances() {
         return instances;
     }
 
@@ -111,7 +111,7 @@ final class SimulatedStore {
     }
 
     boolean isEndpoint(String key) {
-        Instance instance = instances.get(key);
+        ServiceInstance instance = instances.get(key);
         return instance != null && instance.isEndpoint();
     }
 
@@ -161,11 +161,11 @@ final class SimulatedStore {
             return;
         }
         observedRevision = keys.revision();
-        Map<Pair, Instance> before = decoded;
+        Map<Pair, ServiceInstance> before = decoded;
         decoded = new HashMap<>();
         instances = new TreeMap<>();
         for (Pair pair : keys.list(InstanceRecord.INSTANCES).result().pairs()) {
-            Instance instance = before.containsKey(pair) ? before.get(pair) : decode(pair.key(), pair.value());
+            ServiceInstance instance = before.containsKey(pair) ? before.get(pair) : decode(pair.key(), pair.value());
             if (instance != null) {
                 decoded.put(pair, instance);
                 instances.put(pair.key(), instance);

@@ -5,8 +5,8 @@ import dev.rollcall.registry.core.history.HistoryEvent;
 import dev.rollcall.registry.core.history.HistoryReader;
 import dev.rollcall.registry.core.history.InstanceChange;
 import dev.rollcall.registry.core.sim.App.Reason;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -104,12 +104,12 @@ final class Simulation {
 
     private void checkConverged(Host host) {
         Agent agent = Objects.requireNonNull(host.agent);
-        Map<String, Instance> listed = new TreeMap<>();
+        Map<String, ServiceInstance> listed = new TreeMap<>();
         ListInvariants.instances(agent.table.all().snapshot())
                 .forEach(instance -> listed.put(ListInvariants.key(instance), instance));
         for (Host owner : world.hosts) {
             for (App app : owner.apps) {
-                Instance instance = listed.get(app.key());
+                ServiceInstance instance = listed.get(app.key());
                 Status status = instance == null ? null : instance.status();
                 boolean wrong = app.certainlyHealthy()
                         ? instance == null
@@ -123,8 +123,8 @@ final class Simulation {
                 }
             }
         }
-        Map<String, Instance> stored = new TreeMap<>(world.store.instances());
-        for (Instance instance : List.copyOf(listed.values())) {
+        Map<String, ServiceInstance> stored = new TreeMap<>(world.store.instances());
+        for (ServiceInstance instance : List.copyOf(listed.values())) {
             String key = ListInvariants.key(instance);
             if (instance.status() == Status.SUSPECT) {
                 listed.remove(key);
@@ -143,7 +143,7 @@ final class Simulation {
     private void checkHistory() {
         HistoryReader reader =
                 Objects.requireNonNull(world.any(world.hosts).agent).history.reader();
-        Map<String, Instance> stored = world.store.instances();
+        Map<String, ServiceInstance> stored = world.store.instances();
         Map<String, InstanceChange> last = new HashMap<>();
         for (String service : World.SERVICES) {
             Future<HistoryReader.Result> read = reader.read(new HistoryReader.Query(

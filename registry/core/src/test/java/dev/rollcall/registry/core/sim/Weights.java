@@ -2,10 +2,10 @@ package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.RequestFailedException;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import java.time.Instant;
@@ -32,7 +32,7 @@ final class Weights {
         /** Counts the requests and the losses. A response proves the final weight only if none has overlapped its request. */
         int events;
 
-        boolean allows(Instance instance) {
+        boolean allows(ServiceInstance instance) {
             return instance.details().override().weight() == 0
                     ? mayBeLost
                     : WarmUp.fullWeightOf(instance) == confirmed || open.contains(WarmUp.fullWeightOf(instance));
@@ -48,7 +48,7 @@ final class Weights {
 
     /** Only its record has the override of an external instance. */
     private boolean isRegistered(ExternalApps.Target target) {
-        Instance instance = world.store.instances().get(target.key());
+        ServiceInstance instance = world.store.instances().get(target.key());
         return instance != null && instance.status() != Status.DRAINING;
     }
 
@@ -126,7 +126,7 @@ final class Weights {
         });
     }
 
-    private void check(String key, Instance instance) {
+    private void check(String key, ServiceInstance instance) {
         Expected expected = expected(key);
         world.require(
                 expected.allows(instance),

@@ -2,8 +2,8 @@ package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.storage.api.pacing.MissingAgents;
@@ -262,7 +262,7 @@ final class Witnesses {
         // Unlike a lookup, this does not count as a use.
         return node.table.all().snapshot().services().stream()
                 .flatMap(view -> view.endpoints().stream())
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 

@@ -13,7 +13,7 @@ import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -248,7 +248,7 @@ class EndpointTableTest {
     }
 
     private static List<String> ids(ServiceView view) {
-        return view.instances().stream().map(Instance::id).toList();
+        return view.instances().stream().map(ServiceInstance::id).toList();
     }
 
     private Future<ServiceView> service(String name) {

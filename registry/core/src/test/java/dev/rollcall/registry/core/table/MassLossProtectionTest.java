@@ -11,7 +11,7 @@ import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -217,7 +217,7 @@ class MassLossProtectionTest {
     void addressTakenOverByAnotherServiceIsNoLongerListed() {
         register("a", "b", "c");
         lose("a", "b", "c");
-        Instance other = Records.instance("payments", "p", address("b"), 8080, Status.PASSING, 10, "agent-p");
+        ServiceInstance other = Records.instance("payments", "p", address("b"), 8080, Status.PASSING, 10, "agent-p");
         put(new Pair(Records.key("payments", "p"), Records.value(other), 1, ++revision, LEASE));
         assertEquals("a=suspect c=suspect", table());
     }
@@ -251,7 +251,7 @@ class MassLossProtectionTest {
     @ValueSource(booleans = {true, false})
     void agentWithAReusedNameTakesAnAddress(boolean beforeTheLoss) {
         register("a", "b", "c");
-        Instance billing = Instance.builder("billing", "p", new AgentIdentity("agent-a", 2))
+        ServiceInstance billing = ServiceInstance.builder("billing", "p", new AgentIdentity("agent-a", 2))
                 .address(address("a"), 8080)
                 .build();
         Runnable write = () -> put(new Pair(Records.key("billing", "p"), Records.value(billing), 1, ++revision, LEASE));
@@ -312,7 +312,8 @@ class MassLossProtectionTest {
         register("a", "b", "c");
         for (int i = 0; i < 200; i++) {
             String service = "other" + i % services;
-            Instance other = Records.instance(service, "p" + i, address("a"), 8080, Status.PASSING, 10, "agent-a");
+            ServiceInstance other =
+                    Records.instance(service, "p" + i, address("a"), 8080, Status.PASSING, 10, "agent-a");
             put(new Pair(Records.key(service, other.id()), Records.value(other), 1, ++revision, LEASE));
         }
         writeOther("search", "a", "agent-a");
@@ -474,7 +475,7 @@ class MassLossProtectionTest {
 
     private void register(int ttlSeconds, String... ids) {
         for (String id : ids) {
-            Instance instance =
+            ServiceInstance instance =
                     Records.instance("orders", id, address(id), 8080, Status.PASSING, ttlSeconds, "agent-" + id);
             put(new Pair(key(id), Records.value(instance), 1, ++revision, LEASE));
         }
@@ -491,7 +492,7 @@ class MassLossProtectionTest {
 
     /** Writes an instance of another service at the address of an instance. */
     private void writeOther(String service, String addressOf, String agent) {
-        Instance other = Records.instance(service, "p", address(addressOf), 8080, Status.PASSING, 10, agent);
+        ServiceInstance other = Records.instance(service, "p", address(addressOf), 8080, Status.PASSING, 10, agent);
         put(new Pair(Records.key(service, "p"), Records.value(other), 1, ++revision, LEASE));
     }
 
@@ -522,7 +523,7 @@ class MassLossProtectionTest {
     }
 
     private void probe(String id, Outcome... outcomes) {
-        Instance suspect = protection.suspects("orders").stream()
+        ServiceInstance suspect = protection.suspects("orders").stream()
                 .filter(instance -> instance.id().equals(id))
                 .findFirst()
                 .orElseThrow();
@@ -547,11 +548,11 @@ class MassLossProtectionTest {
     }
 
     private Pair pair(String id, String agent, String address, Status status) {
-        Instance instance = Records.instance("orders", id, address, 8080, status, 10, agent);
+        ServiceInstance instance = Records.instance("orders", id, address, 8080, status, 10, agent);
         return new Pair(key(id), Records.value(instance), 1, revision, LEASE);
     }
 
-    private static Instance instance(String id, Status status) {
+    private static ServiceInstance instance(String id, Status status) {
         return Records.instance("orders", id, address(id), 8080, status, 10, "agent-" + id);
     }
 

@@ -18,8 +18,8 @@ import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -324,7 +324,7 @@ class OnDemandTableTest {
         long lease = value(store.grant(10)).leaseId();
         List<KeyValue.Op> records = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            Instance instance = Records.instance("web", "i" + i, "10.0.1." + i, Status.PASSING);
+            ServiceInstance instance = Records.instance("web", "i" + i, "10.0.1." + i, Status.PASSING);
             records.add(new KeyValue.Put(Records.key("web", "i" + i), Records.value(instance), lease));
         }
         value(store.txn(List.of(), records, List.of()));
@@ -478,7 +478,7 @@ class OnDemandTableTest {
             assertEquals(
                     stored("s0"),
                     seen.get(seen.size() - 1).instances().stream()
-                            .map(Instance::id)
+                            .map(ServiceInstance::id)
                             .toList());
             for (int i = 0; i < 4; i++) {
                 String name = "s" + random.nextInt(random.nextBoolean() ? 5 : MANY);
@@ -561,7 +561,7 @@ class OnDemandTableTest {
 
     private List<String> ids(String service) {
         return value(table.find(service)).view().instances().stream()
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .toList();
     }
 

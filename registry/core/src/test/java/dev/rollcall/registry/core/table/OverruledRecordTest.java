@@ -11,7 +11,7 @@ import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -62,7 +62,7 @@ class OverruledRecordTest {
 
     private static List<Status> statuses(EndpointTable table) {
         return table.snapshot().service("orders").instances().stream()
-                .map(Instance::status)
+                .map(ServiceInstance::status)
                 .toList();
     }
 

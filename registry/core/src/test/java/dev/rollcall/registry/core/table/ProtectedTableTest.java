@@ -11,7 +11,7 @@ import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.core.store.KeyValue.Put;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
@@ -136,7 +136,7 @@ class ProtectedTableTest {
 
     private void register(String id) {
         int port = required(servers, id).actualPort();
-        Instance instance = Records.instance("orders", id, "127.0.0.1", port, Status.PASSING, 10, "agent-" + id);
+        ServiceInstance instance = Records.instance("orders", id, "127.0.0.1", port, Status.PASSING, 10, "agent-" + id);
         long lease = Await.value(store.grant(10)).leaseId();
         leases.put(id, lease);
         Await.value(store.txn(

@@ -23,8 +23,8 @@ import dev.rollcall.registry.core.table.records.SavedListsFile;
 import dev.rollcall.registry.core.table.records.SavedTime;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -91,7 +91,7 @@ class SavedListsTest {
         useOrders(mode);
         Records.put(store, "orders", "o2");
         clock.advance(ofMillis(250));
-        List<Instance> stored = table.model.lists.instances("orders");
+        List<ServiceInstance> stored = table.model.lists.instances("orders");
 
         for (int hours = 1; hours <= 2; hours++) {
             restartWithoutStore(Duration.ofHours(1));
@@ -356,7 +356,7 @@ class SavedListsTest {
     void endpointThatWasDeadStaysOutWhenAnotherProgramHasItsAddress() {
         refusing = Set.of("10.9.9.2:80");
         for (int number = 2; number <= 3; number++) {
-            Instance instance = Records.instance("orders", "o" + number, Status.PASSING).toBuilder()
+            ServiceInstance instance = Records.instance("orders", "o" + number, Status.PASSING).toBuilder()
                     .address("10.9.9." + number, 80)
                     .build();
             store.put(Records.key("orders", instance.id()), Records.value(instance));
@@ -419,7 +419,7 @@ class SavedListsTest {
         clock.advance(ofMillis(250));
         assertTrue(found.succeeded(), found::toString);
         return found.result().view().routed().endpoints().stream()
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .toList();
     }
 

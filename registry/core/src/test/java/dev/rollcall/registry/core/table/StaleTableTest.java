@@ -11,8 +11,8 @@ import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Proxy;
@@ -170,7 +170,7 @@ class StaleTableTest {
 
     private List<String> ids() {
         return table.snapshot().service("orders").instances().stream()
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .toList();
     }
 }

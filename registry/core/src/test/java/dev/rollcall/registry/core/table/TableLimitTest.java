@@ -14,7 +14,7 @@ import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.table.records.Omissions;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -153,7 +153,7 @@ class TableLimitTest {
     @Test
     void listSharesUnchangedInstances() {
         putMany("big", 6, LARGE);
-        Instance before = model.snapshot().service("big").instances().get(5);
+        ServiceInstance before = model.snapshot().service("big").instances().get(5);
         list();
         assertSame(before, model.snapshot().service("big").instances().get(5));
         assertFalse(model.snapshot().isIncomplete());
@@ -218,7 +218,8 @@ class TableLimitTest {
         for (int pass = 0; pass < 3; pass++) {
             watching = pass != 1;
             for (int i = 0; i < 1_000; i++) {
-                Instance instance = Instance.builder("s" + i % 10, "instance-" + i, new AgentIdentity("agent-" + i, 1))
+                ServiceInstance instance = ServiceInstance.builder(
+                                "s" + i % 10, "instance-" + i, new AgentIdentity("agent-" + i, 1))
                         .address("10.0." + i / 250 + "." + i % 250, 8080 + (i < 100 ? pass : 0))
                         .zone("eu-west-1a")
                         .tags(List.of("production", "http"))
@@ -277,7 +278,7 @@ class TableLimitTest {
     }
 
     private void put(String service, String id, int tagLength) {
-        Instance instance = Instance.builder(service, id, new AgentIdentity("x", 1))
+        ServiceInstance instance = ServiceInstance.builder(service, id, new AgentIdentity("x", 1))
                 .address(service + "-" + id, 80)
                 .tags(List.of("t".repeat(tagLength)))
                 .build();

@@ -7,7 +7,7 @@ import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import java.util.Arrays;
@@ -61,7 +61,7 @@ class TableModelTest {
     void onlyPassingAndWarningInstancesAreEndpoints() {
         long revision = 2;
         for (Status status : Status.values()) {
-            Instance instance = Records.instance("orders", status.text(), status);
+            ServiceInstance instance = Records.instance("orders", status.text(), status);
             model.lists.apply(
                     revision++,
                     List.of(new Change(
@@ -71,7 +71,7 @@ class TableModelTest {
         assertEquals(5, view.instances().size());
         assertEquals(
                 List.of("passing", "warning"),
-                view.endpoints().stream().map(Instance::id).toList());
+                view.endpoints().stream().map(ServiceInstance::id).toList());
     }
 
     @Test
@@ -160,7 +160,7 @@ class TableModelTest {
 
     private List<String> ids(String service) {
         return model.snapshot().service(service).instances().stream()
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .toList();
     }
 
@@ -173,7 +173,7 @@ class TableModelTest {
     }
 
     private static Pair pair(String service, String id, long revision) {
-        Instance instance = Records.instance(service, id, Status.PASSING);
+        ServiceInstance instance = Records.instance(service, id, Status.PASSING);
         return new Pair(Records.key(service, id), Records.value(instance), revision, revision, 0);
     }
 

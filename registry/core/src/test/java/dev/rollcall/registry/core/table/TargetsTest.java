@@ -8,7 +8,7 @@ import dev.rollcall.client.fixture.RetainedHeap;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -32,8 +32,8 @@ class TargetsTest {
                     listeners.put(service.toString(), listener);
                     return () -> listeners.remove(service.toString());
                 },
-                (target, view, reset) ->
-                        events.add(view.endpoints().stream().map(Instance::id).collect(Collectors.joining())));
+                (target, view, reset) -> events.add(
+                        view.endpoints().stream().map(ServiceInstance::id).collect(Collectors.joining())));
     }
 
     /** Each instance has its id as a tag. */
@@ -42,7 +42,7 @@ class TargetsTest {
                 Labels.of(name),
                 1,
                 List.of(ids).stream()
-                        .map(id -> Instance.builder(Labels.of(name), id, new AgentIdentity("n1", 1))
+                        .map(id -> ServiceInstance.builder(Labels.of(name), id, new AgentIdentity("n1", 1))
                                 .address("10.0.0.1", 80)
                                 .tags(List.of(id))
                                 .build())

@@ -2,8 +2,8 @@ package dev.rollcall.agent.adapters.consul;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.CheckSummary;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ final class SessionChecks {
     record State(
             Set<String> services, boolean ofNode, @Nullable String failure, boolean conclusive, boolean missing) {}
 
-    private record Claim(Instance instance, CheckSummary check) {}
+    private record Claim(ServiceInstance instance, CheckSummary check) {}
 
     /** Searches these checks of the node, then these services. A warning is no failure, and neither is maintenance mode. */
     static State of(Session session, List<ServiceView> services, List<NodeState.Check> nodeChecks) {

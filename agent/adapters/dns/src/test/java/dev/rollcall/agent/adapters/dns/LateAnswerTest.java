@@ -14,7 +14,7 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import io.netty.bootstrap.Bootstrap;
@@ -172,7 +172,7 @@ class LateAnswerTest {
         }
 
         @Override
-        public Future<List<Instance>> at(String address) {
+        public Future<List<ServiceInstance>> at(String address) {
             return Future.succeededFuture(List.of());
         }
 

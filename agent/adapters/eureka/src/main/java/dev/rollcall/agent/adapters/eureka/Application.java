@@ -1,8 +1,8 @@
 package dev.rollcall.agent.adapters.eureka;
 
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +21,7 @@ record Application(String service, String name, List<Listed> instances) {
     /** Translates a service, with the instances of other sites while it fails over. */
     static Application of(ServiceView whole) {
         ServiceView view = whole.routed();
-        Map<String, Instance> endpoints = new HashMap<>();
+        Map<String, ServiceInstance> endpoints = new HashMap<>();
         view.endpoints().forEach(endpoint -> endpoints.put(endpoint.id(), endpoint));
         // The metadata of Eureka's own clients stays as it is, and weights for only some instances would distort the
         // shares.
@@ -30,8 +30,8 @@ record Application(String service, String name, List<Listed> instances) {
                                 one.details().attributes().eurekaExtension().isEmpty())
                 && view.endpoints().stream().anyMatch(one -> one.effectiveWeight() != ServiceDefinition.DEFAULT_WEIGHT);
         List<Listed> listed = new ArrayList<>(view.instances().size());
-        for (Instance instance : view.instances()) {
-            Instance endpoint = endpoints.get(instance.id());
+        for (ServiceInstance instance : view.instances()) {
+            ServiceInstance endpoint = endpoints.get(instance.id());
             listed.add(
                     endpoint == null
                             ? Listed.withoutTraffic(instance, view.rules().split())

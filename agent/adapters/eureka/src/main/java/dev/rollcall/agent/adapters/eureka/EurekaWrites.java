@@ -9,11 +9,11 @@ import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.core.register.OverrideChange;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -56,7 +56,7 @@ final class EurekaWrites {
 
     private Future<Void> registerOrThrow(Permit permit, String app, Fields given, boolean replicated) {
         InstanceInfo info = InstanceInfo.parse(given, replicated, System.currentTimeMillis());
-        Instance instance = info.toInstance();
+        ServiceInstance instance = info.toInstance();
         if (!instance.service().equals(Labels.of(app))) {
             throw new InvalidServiceException("app has to be the name in the path");
         }
@@ -69,7 +69,7 @@ final class EurekaWrites {
             OverrideChange initial =
                     given.overridden().drains() ? override(permit, given.overridden()) : OverrideChange.NONE;
             // A registration without a time is the newest, whatever the clock of this agent says.
-            Predicate<Instance> isOutdated = stored ->
+            Predicate<ServiceInstance> isOutdated = stored ->
                     given.has("lastDirtyTimestamp") && InstanceInfo.of(stored).version() > info.version();
             return instances.register(permit, instance, isOutdated, initial);
         });
@@ -116,7 +116,8 @@ final class EurekaWrites {
 
     Future<Void> addMetadata(Permit permit, String app, String id, Map<String, String> added) {
         return instances.change(permit, app, id, stored -> {
-            Instance changed = InstanceInfo.of(stored).withMetadata(added).toInstance();
+            ServiceInstance changed =
+                    InstanceInfo.of(stored).withMetadata(added).toInstance();
             // An operator may have ended a drain that the instance has reported.
             return changed.withStatus(stored.status())
                     .withDetails(changed.details().withReason(stored.details().reason()));

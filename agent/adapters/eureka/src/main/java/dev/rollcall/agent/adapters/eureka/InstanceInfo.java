@@ -3,11 +3,11 @@ package dev.rollcall.agent.adapters.eureka;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.JsonObject;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * An instance in the form of Eureka's API, and its translation to and from an {@link Instance}. Immutable.
+ * An instance in the form of Eureka's API, and its translation to and from an {@link ServiceInstance}. Immutable.
  *
  * <p>It has only known fields of the right types, because one other field makes Spring's client discard a whole list. The fields that differ
  * from what an instance implies are kept in its extension. Any client of the store can write that, so it is checked like a request.
@@ -140,7 +140,7 @@ final class InstanceInfo {
     }
 
     /** Translates any instance. */
-    static InstanceInfo of(Instance instance) {
+    static InstanceInfo of(ServiceInstance instance) {
         Map<String, String> metadata = new LinkedHashMap<>(instance.meta());
         metadata.remove("@class");
         JsonObject fields = implied(instance);
@@ -169,15 +169,15 @@ final class InstanceInfo {
     }
 
     /** Returns the id in this API. A registered id that several agents may share is replaced by the label. */
-    static String idOf(Instance instance) {
+    static String idOf(ServiceInstance instance) {
         return Labels.of(instance.registeredId()).equals(instance.id()) ? instance.registeredId() : instance.id();
     }
 
-    private static boolean isSecure(Instance instance) {
+    private static boolean isSecure(ServiceInstance instance) {
         return "true".equals(instance.meta().get(SECURE));
     }
 
-    private static JsonObject implied(Instance instance) {
+    private static JsonObject implied(ServiceInstance instance) {
         String address = instance.address();
         boolean secure = isSecure(instance);
         JsonObject json = new JsonObject()
@@ -192,7 +192,7 @@ final class InstanceInfo {
     }
 
     /** Translates a registration. Throws {@link InvalidServiceException}. */
-    Instance toInstance() {
+    ServiceInstance toInstance() {
         JsonObject plain = fields.getJsonObject("port");
         JsonObject secure = fields.getJsonObject("securePort");
         boolean onlySecure = isEnabled(secure) && !isEnabled(plain);
@@ -207,7 +207,7 @@ final class InstanceInfo {
                 .withNames(name.equals(service) ? "" : name, id.equals(Labels.of(id)) ? "" : id)
                 .withPorts(isEnabled(secure) && isEnabled(plain) ? Map.of("https", secure.getInteger("$")) : Map.of());
         String reason = status() == EurekaStatus.UP ? "" : "it reports the status " + status();
-        Instance instance = Instance.builder(service, Labels.of(id), NO_AGENT)
+        ServiceInstance instance = ServiceInstance.builder(service, Labels.of(id), NO_AGENT)
                 .address(address(), onlySecure ? secure.getInteger("$") : isEnabled(plain) ? plain.getInteger("$") : 0)
                 .status(status().reported)
                 .zone(metadata.getOrDefault("zone", ""))
@@ -251,7 +251,7 @@ final class InstanceInfo {
         return (int) Math.min(seconds, ServiceDefinition.MAX_TTL_SECONDS);
     }
 
-    private String extension(Instance instance, boolean addedSecure) {
+    private String extension(ServiceInstance instance, boolean addedSecure) {
         JsonObject implied = implied(instance);
         JsonObject extension = JsonObject.of("lastDirtyTimestamp", version());
         fields.stream()

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.eureka;
 
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonObject;
@@ -13,7 +13,7 @@ import java.util.Map;
  * @param status UP exactly if lookups give it traffic
  * @param weight for its metadata; 0 for none
  */
-record Listed(Instance instance, EurekaStatus status, int weight, Action action) {
+record Listed(ServiceInstance instance, EurekaStatus status, int weight, Action action) {
 
     /** What a client does with an instance of a delta. */
     enum Action {
@@ -23,7 +23,7 @@ record Listed(Instance instance, EurekaStatus status, int weight, Action action)
     }
 
     /** Returns an instance that gets no traffic. As in Eureka, its own report of a failure outranks a drain. */
-    static Listed withoutTraffic(Instance instance, Split split) {
+    static Listed withoutTraffic(ServiceInstance instance, Split split) {
         boolean hasReported = !instance.details().attributes().eurekaExtension().isEmpty();
         EurekaStatus status = hasReported ? InstanceInfo.of(instance).status() : EurekaStatus.UP;
         if (status == EurekaStatus.UP || status == EurekaStatus.OUT_OF_SERVICE) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,7 @@ class DeltaLogTest {
     private static final long SEED = Long.getLong("test.seed", 1);
     private static final long POLL_MS = 30_000;
 
-    private final Map<String, SortedMap<String, Instance>> registry = new TreeMap<>();
+    private final Map<String, SortedMap<String, ServiceInstance>> registry = new TreeMap<>();
     private final Map<String, ServiceView> views = new TreeMap<>();
     private Random random = new Random(SEED);
     private long nowMs = 1_000_000;
@@ -89,13 +89,13 @@ class DeltaLogTest {
 
     /** @param status null to delete it */
     private void set(String service, String id, @Nullable Status status) {
-        SortedMap<String, Instance> instances = registry.computeIfAbsent(service, first -> new TreeMap<>());
+        SortedMap<String, ServiceInstance> instances = registry.computeIfAbsent(service, first -> new TreeMap<>());
         revision++;
         instances.compute(
                 id,
                 (same, earlier) -> status == null
                         ? null
-                        : Instance.builder(service, id, new AgentIdentity("a", revision))
+                        : ServiceInstance.builder(service, id, new AgentIdentity("a", revision))
                                 .address("10.0.0.1", 80)
                                 .status(status)
                                 .build());
@@ -113,7 +113,8 @@ class DeltaLogTest {
     /** Leaves the counts as they are. */
     private void replaceAny() {
         String service = List.copyOf(views.keySet()).get(random.nextInt(views.size()));
-        Instance gone = Objects.requireNonNull(views.get(service)).instances().get(0);
+        ServiceInstance gone =
+                Objects.requireNonNull(views.get(service)).instances().get(0);
         set(service, "n" + revision, gone.status());
         set(service, gone.id(), null);
     }

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,14 +32,15 @@ class InstanceInfoTest {
     }
 
     /** Passes through the encoding of the store. */
-    private static Instance stored(JsonObject given) {
-        Instance instance = InstanceInfo.parse(new Fields(given), false, 5).toInstance();
+    private static ServiceInstance stored(JsonObject given) {
+        ServiceInstance instance =
+                InstanceInfo.parse(new Fields(given), false, 5).toInstance();
         return InstanceRecord.decode(
                 InstanceRecord.instanceKey(instance.service(), instance.id()),
                 InstanceRecord.encode(instance).encode());
     }
 
-    private static JsonObject shown(Instance instance) {
+    private static JsonObject shown(ServiceInstance instance) {
         Application application = Application.of(ServiceView.of(instance.service(), 1, List.of(instance)));
         return application.instances().get(0).toJson(application.name(), false);
     }
@@ -58,7 +59,7 @@ class InstanceInfoTest {
             """)
     void registrationComesBackUnchanged(String changes, String inOtherApis) {
         JsonObject given = given(changes);
-        Instance instance = stored(given);
+        ServiceInstance instance = stored(given);
         assertEquals(inOtherApis, instance.hostPort() + " " + instance.status().text() + " " + instance.ports());
         JsonObject shown = shown(instance);
         given.forEach(field -> assertEquals(field.getValue(), shown.getValue(field.getKey()), field.getKey()));
@@ -69,7 +70,7 @@ class InstanceInfoTest {
 
     @Test
     void namesZoneAndWeightReachTheOtherApis() {
-        Instance instance = stored(given("{}"));
+        ServiceInstance instance = stored(given("{}"));
         assertEquals(
                 "Web_App h:Web_App:80 z1 7",
                 instance.registeredName() + " " + instance.registeredId() + " " + instance.zone() + " "
@@ -111,7 +112,7 @@ class InstanceInfoTest {
                 "{'dataCenterInfo':{'@class':'x'}}"
             })
     void extensionThatAnotherProgramHasWrittenAddsNothing(String extension) {
-        Instance plain = Instance.builder("web", "w1", new AgentIdentity("a", 1))
+        ServiceInstance plain = ServiceInstance.builder("web", "w1", new AgentIdentity("a", 1))
                 .address("::1", 80)
                 .build();
         ServiceAttributes attributes = ServiceAttributes.NONE.withEurekaExtension(extension.replace('\'', '"'));

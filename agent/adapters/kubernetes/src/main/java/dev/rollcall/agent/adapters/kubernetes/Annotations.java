@@ -2,9 +2,9 @@ package dev.rollcall.agent.adapters.kubernetes;
 
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.platform.settings.ConfigException;
@@ -109,7 +109,7 @@ record Annotations(
     }
 
     /** Returns the annotations with which an instance was registered. */
-    static Annotations of(Instance stored, List<String> sharedWith) {
+    static Annotations of(ServiceInstance stored, List<String> sharedWith) {
         String port = stored.ports().entrySet().stream()
                 .filter(named -> named.getValue() == stored.port())
                 .map(Map.Entry::getKey)

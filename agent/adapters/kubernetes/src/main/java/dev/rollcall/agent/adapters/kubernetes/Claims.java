@@ -1,6 +1,6 @@
 package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.Collection;
 import java.util.Comparator;
@@ -43,7 +43,7 @@ final class Claims {
      * @param note an earlier result; null for none
      */
     @Nullable
-    String decide(@Nullable String note, Stream<Instance> stored) {
+    String decide(@Nullable String note, Stream<ServiceInstance> stored) {
         List<String> asking = services().stream()
                 .sorted(Comparator.comparing(KubeService::created))
                 .map(KubeService::namespace)
@@ -66,9 +66,9 @@ final class Claims {
         return asking.equals(admitted.subList(0, 1)) ? null : String.join(",", admitted);
     }
 
-    Collection<Instance> instances() {
-        Map<String, Instance> byId = new HashMap<>();
-        BinaryOperator<Instance> first =
+    Collection<ServiceInstance> instances() {
+        Map<String, ServiceInstance> byId = new HashMap<>();
+        BinaryOperator<ServiceInstance> first =
                 BinaryOperator.minBy(Comparator.comparing(one -> PRECEDENCE.indexOf(one.status())));
         services.values().stream()
                 .filter(watched -> admitted.contains(watched.service().namespace()))

@@ -14,7 +14,7 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.StandaloneTable;
 import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.core.table.Targets;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
@@ -135,7 +135,8 @@ final class Outbound {
                         || !one.details().imported()
                         || !one.agent().id().equals(options.cluster()))
                 .toList());
-        followed.hosts.follow(view.instances().stream().map(Instance::address).toList());
+        followed.hosts.follow(
+                view.instances().stream().map(ServiceInstance::address).toList());
 
         SlicePlan plan =
                 new SlicePlan(followed.service, view, !found.target().port().isEmpty(), followed.addresses());

@@ -2,11 +2,11 @@ package dev.rollcall.agent.adapters.kubernetes;
 
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.imports.Importer;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NamedPorts;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  *
  * @param problem why some of its endpoints or ports are left out; empty if none is
  */
-record SliceInstances(Slice slice, List<Instance> instances, String problem) {
+record SliceInstances(Slice slice, List<ServiceInstance> instances, String problem) {
     private static final String NAMESPACE = "kubernetes-namespace";
     private static final String SERVICE = "kubernetes-service";
 
@@ -56,7 +56,7 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
                 : "some ports are left out: use at most 32, whose names begin with a letter";
         // A pod with two addresses is one instance.
         boolean secondary = service.families().indexOf(slice.family()) > 0;
-        List<Instance> instances = new ArrayList<>();
+        List<ServiceInstance> instances = new ArrayList<>();
         for (Slice.Member member : slice.members()) {
             try {
                 if (!secondary || member.pod().isEmpty()) {
@@ -70,11 +70,11 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
     }
 
     /** Returns the {@link KubeService#key} that an instance comes from. */
-    static String serviceOf(Instance instance) {
+    static String serviceOf(ServiceInstance instance) {
         return namespaceOf(instance) + "/" + instance.meta().get(SERVICE);
     }
 
-    static String namespaceOf(Instance instance) {
+    static String namespaceOf(ServiceInstance instance) {
         return instance.meta().getOrDefault(NAMESPACE, "");
     }
 
@@ -82,7 +82,7 @@ record SliceInstances(Slice slice, List<Instance> instances, String problem) {
         return new SliceInstances(slice, List.of(), problem);
     }
 
-    private static Instance instance(
+    private static ServiceInstance instance(
             Slice.Member member, int port, Map<String, Integer> ports, KubeService service, String cluster) {
         if (member.zone().length() > MAX_ZONE_LENGTH) {
             throw new InvalidServiceException("its zone has more than " + MAX_ZONE_LENGTH + " characters");

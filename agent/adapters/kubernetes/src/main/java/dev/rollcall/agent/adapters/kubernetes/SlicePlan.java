@@ -3,7 +3,7 @@ package dev.rollcall.agent.adapters.kubernetes;
 import dev.rollcall.agent.transport.net.ResolvedHosts;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
@@ -43,8 +43,8 @@ final class SlicePlan {
     SlicePlan(
             KubeService service, ServiceView view, boolean portChosen, Function<String, @Nullable InetAddress> hosts) {
         this.service = service;
-        Set<String> ready = view.endpoints().stream().map(Instance::id).collect(Collectors.toSet());
-        for (Instance one : view.instances()) {
+        Set<String> ready = view.endpoints().stream().map(ServiceInstance::id).collect(Collectors.toSet());
+        for (ServiceInstance one : view.instances()) {
             boolean named = ResolvedHosts.isName(one.address());
             InetAddress address = named ? hosts.apply(one.address()) : ResolvedHosts.literal(one.address());
             if (address == null) {
@@ -72,7 +72,7 @@ final class SlicePlan {
                 || service.clusterIps().contains(NetUtil.toAddressString(address)));
     }
 
-    private void add(Instance instance, Slice.Member member, boolean portChosen) {
+    private void add(ServiceInstance instance, Slice.Member member, boolean portChosen) {
         List<Slice.Port> ports = new ArrayList<>();
         for (Slice.Port port : service.ports()) {
             int number = instance.ports().getOrDefault(port.name(), 0);

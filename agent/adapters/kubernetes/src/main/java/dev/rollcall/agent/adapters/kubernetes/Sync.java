@@ -2,7 +2,7 @@ package dev.rollcall.agent.adapters.kubernetes;
 
 import dev.rollcall.registry.core.imports.Importer;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.vertx.core.Future;
@@ -140,10 +140,10 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     }
 
     @Override
-    public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
-        List<Instance> known = stored.toList();
+    public Collection<ServiceInstance> instancesOf(String service, Stream<ServiceInstance> stored) {
+        List<ServiceInstance> known = stored.toList();
         known.forEach(this::recoverAnnotations);
-        List<Instance> wanted = known.stream()
+        List<ServiceInstance> wanted = known.stream()
                 .filter(one -> status.isDenied(SliceInstances.namespaceOf(one)))
                 .map(one -> one.withDetails(one.details().withReason(UNREADABLE)))
                 .collect(Collectors.toCollection(ArrayList::new));
@@ -160,7 +160,7 @@ final class Sync implements ClusterWatch.Listener, Importer.Source {
     }
 
     /** If the annotations of a Service are wrong at the start of the sync, its stored instances tell the last valid ones. */
-    private void recoverAnnotations(Instance stored) {
+    private void recoverAnnotations(ServiceInstance stored) {
         String key = SliceInstances.serviceOf(stored);
         Watched watched = services.get(key);
         if (watched != null && watched.service().keepsInstances()) {

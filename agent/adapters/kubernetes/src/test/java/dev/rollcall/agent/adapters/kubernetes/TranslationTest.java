@@ -8,10 +8,10 @@ import dev.rollcall.agent.transport.net.ResolvedHosts;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.WarmUp;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
@@ -67,7 +67,7 @@ class TranslationTest {
         Claims claims = new Claims();
         claims.put(Objects.requireNonNull(all.get(namespace + "/web")));
         assertNull(claims.decide(null, Stream.empty()));
-        for (Instance one : claims.instances()) {
+        for (ServiceInstance one : claims.instances()) {
             // The importer would otherwise write it for ever.
             assertEquals(
                     one,
@@ -88,7 +88,7 @@ class TranslationTest {
         Claims claims = new Claims();
         claims.put(Objects.requireNonNull(all.get("a/web")));
         claims.decide(null, Stream.empty());
-        Instance stored = WarmUp.atStep(claims.instances().iterator().next(), WarmUp.FIRST);
+        ServiceInstance stored = WarmUp.atStep(claims.instances().iterator().next(), WarmUp.FIRST);
         assertEquals(10, stored.weight());
         assertEquals(100, Annotations.of(stored, List.of()).weight());
         assertEquals(
@@ -177,8 +177,8 @@ class TranslationTest {
     }
 
     private SlicePlan plan(Stream<String> addresses) {
-        List<Instance> instances = addresses
-                .map(address -> Instance.builder("db", Labels.of(address), new AgentIdentity("n", 0))
+        List<ServiceInstance> instances = addresses
+                .map(address -> ServiceInstance.builder("db", Labels.of(address), new AgentIdentity("n", 0))
                         .address(address, 5432)
                         .details(InstanceDetails.NONE.withAttributes(
                                 ServiceAttributes.NONE.withPorts(Map.of("dns", 5353))))

@@ -9,8 +9,8 @@ import dev.rollcall.agent.adapters.xds.XdsProto.Weight;
 import dev.rollcall.agent.transport.net.ResolvedHosts;
 import dev.rollcall.client.balance.TrafficShares;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Resilience;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.WarmUp;
 import io.netty.util.NetUtil;
@@ -105,8 +105,8 @@ final class Assignments {
     static List<Endpoint> endpoints(ServiceView view, Function<String, @Nullable InetAddress> hosts) {
         record Socket(InetAddress address, int port) {}
         Map<Socket, Endpoint> distinct = new LinkedHashMap<>();
-        Function<Instance, String> groups = groups(view);
-        for (Instance instance : view.endpoints()) {
+        Function<ServiceInstance, String> groups = groups(view);
+        for (ServiceInstance instance : view.endpoints()) {
             String host = instance.address();
             InetAddress address = ResolvedHosts.isName(host) ? hosts.apply(host) : ResolvedHosts.literal(host);
             if (address != null && instance.port() != 0) {
@@ -133,14 +133,14 @@ final class Assignments {
      * Names a group by the part and the own weight of its instances. The weights of a split change with each new instance. gRPC
      * would reconnect to a renamed locality, and meanwhile send all calls to the canary.
      */
-    private static Function<Instance, String> groups(ServiceView view) {
+    private static Function<ServiceInstance, String> groups(ServiceView view) {
         Split split = view.rules().split();
         if (split.isEmpty()) {
             return Assignments::weightGroup;
         }
         List<String> tags = List.copyOf(split.percents().keySet());
         Map<String, String> byId = new HashMap<>();
-        for (Instance instance : view.instances()) {
+        for (ServiceInstance instance : view.instances()) {
             int part = tags.indexOf(split.partOf(instance));
             byId.put(instance.id(), weightGroup(instance) + (part < 0 ? "" : "-part" + part));
         }
@@ -148,7 +148,7 @@ final class Assignments {
     }
 
     /** An instance that warms up has a group of its own, so that its steps do not rename its locality. */
-    private static String weightGroup(Instance instance) {
+    private static String weightGroup(ServiceInstance instance) {
         return WarmUp.reduces(instance) ? "warm-up-" + instance.id() : "w" + instance.effectiveWeight();
     }
 

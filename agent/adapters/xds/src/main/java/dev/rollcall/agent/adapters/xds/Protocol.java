@@ -1,6 +1,6 @@
 package dev.rollcall.agent.adapters.xds;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Target;
 import java.util.List;
 import java.util.Locale;
@@ -19,8 +19,8 @@ enum Protocol {
         private int downstream;
 
         /** @param port empty for the default port */
-        Votes add(List<Instance> instances, String port) {
-            for (Instance instance : instances) {
+        Votes add(List<ServiceInstance> instances, String port) {
+            for (ServiceInstance instance : instances) {
                 switch (voteOf(instance, port).toLowerCase(Locale.ROOT)) {
                     case "http" -> http++;
                     case "http2", "h2c", "grpc" -> http2++;
@@ -31,7 +31,7 @@ enum Protocol {
             return this;
         }
 
-        private static String voteOf(Instance instance, String port) {
+        private static String voteOf(ServiceInstance instance, String port) {
             if (!port.isEmpty() && !Target.isPortNumber(port)) {
                 return instance.meta().getOrDefault("protocol-" + port, Target.namesHttp2(port) ? "http2" : "");
             }

@@ -2,7 +2,7 @@ package dev.rollcall.agent.adapters.xds;
 
 import dev.rollcall.agent.adapters.xds.ServiceDirectory.Listed;
 import dev.rollcall.registry.model.BudgetShares;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -39,7 +39,7 @@ final class SubsetClusters {
         this.freeBytes = maxBytes;
     }
 
-    void add(Instance instance) {
+    void add(ServiceInstance instance) {
         String service = instance.service();
         Set<String> prefixes = new HashSet<>(Set.of(""));
         instance.tags().stream()
@@ -59,7 +59,7 @@ final class SubsetClusters {
         }
     }
 
-    private void add(Instance instance, String prefix, String port) {
+    private void add(ServiceInstance instance, String prefix, String port) {
         if (!omitted.contains(instance.service())) {
             Map<Subset, Protocol.Votes> subsets = byService.computeIfAbsent(instance.service(), key -> new HashMap<>());
             Subset subset = new Subset(prefix, port.isEmpty() ? "" : ":" + port);

@@ -9,8 +9,8 @@ import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.core.table.Targets;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Resilience;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.platform.heap.ShrinkingSet;
@@ -74,7 +74,7 @@ final class TargetResources {
             standbyView = next.standby();
             hosts.follow(Stream.concat(next.endpoints().stream(), standbyView.endpoints().stream())
                     .filter(instance -> instance.port() != 0)
-                    .map(Instance::address)
+                    .map(ServiceInstance::address)
                     .toList());
             update();
         });

@@ -11,7 +11,7 @@ import dev.rollcall.agent.adapters.xds.XdsProto.LocalityEndpoints;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
@@ -27,34 +27,34 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AssignmentsTest {
-    private static Instance instance(String address, int port, String zone, int weight) {
-        return Instance.builder("web", "w", new AgentIdentity("a", 1))
+    private static ServiceInstance instance(String address, int port, String zone, int weight) {
+        return ServiceInstance.builder("web", "w", new AgentIdentity("a", 1))
                 .address(address, port)
                 .zone(zone)
                 .weight(weight)
                 .build();
     }
 
-    private static ClusterLoadAssignment assignment(String zone, List<Instance> instances) throws IOException {
+    private static ClusterLoadAssignment assignment(String zone, List<ServiceInstance> instances) throws IOException {
         return assignment(new Audience(zone, Standby.WHOLE), instances, List.of());
     }
 
-    private static ClusterLoadAssignment assignment(Audience audience, List<Instance> instances, List<Instance> standby)
-            throws IOException {
+    private static ClusterLoadAssignment assignment(
+            Audience audience, List<ServiceInstance> instances, List<ServiceInstance> standby) throws IOException {
         return ClusterLoadAssignment.parseFrom(Assignments.encode(endpoints(instances), endpoints(standby), audience));
     }
 
-    private static List<Assignments.Endpoint> endpoints(List<Instance> instances) {
+    private static List<Assignments.Endpoint> endpoints(List<ServiceInstance> instances) {
         return Assignments.endpoints(
                 ServiceView.of("web", 1, instances),
                 name -> name.equals("known") ? InetAddress.getLoopbackAddress() : null);
     }
 
-    private static Instance atWest(String address, String zone) {
+    private static ServiceInstance atWest(String address, String zone) {
         return SiteCopy.decode("west", "{}", instance(address, 80, zone, 100));
     }
 
-    private static List<String> localities(String zone, Instance... instances) throws IOException {
+    private static List<String> localities(String zone, ServiceInstance... instances) throws IOException {
         return localities(assignment(zone, List.of(instances)));
     }
 
@@ -88,7 +88,7 @@ class AssignmentsTest {
 
     @Test
     void stepsOfAWarmUpChangeTheWeightAndKeepTheLocality() throws IOException {
-        Instance cold = instance("10.0.0.1", 80, "", 100);
+        ServiceInstance cold = instance("10.0.0.1", 80, "", 100);
         ClusterLoadAssignment first = assignment("", List.of(Records.warmingUp(cold, 1)));
         ClusterLoadAssignment second = assignment("", List.of(Records.warmingUp(cold, 2)));
         assertEquals(List.of("0  30 [10.0.0.1:80=30]"), localities(second));
@@ -112,7 +112,7 @@ class AssignmentsTest {
 
     @Test
     void zoneKeepsItsRequestsUntilItIsTooSmall() throws IOException {
-        Instance near = instance("10.0.0.1", 80, "a", 100);
+        ServiceInstance near = instance("10.0.0.1", 80, "a", 100);
         assertEquals(
                 List.of("0 a 10000 [10.0.0.1:80=10000]", "1 b 200 [10.0.0.2:80=200]"),
                 localities("a", near, instance("10.0.0.2", 80, "b", 200)));
@@ -139,8 +139,8 @@ class AssignmentsTest {
 
     @Test
     void standbyHasTheNextFreePriorityAndNoAddressOfAnEndpoint() throws IOException {
-        List<Instance> local = List.of(instance("10.0.0.1", 80, "a", 1), instance("10.0.0.2", 80, "b", 1));
-        List<Instance> standby = List.of(atWest("10.2.0.1", "a"), atWest("10.0.0.2", "a"));
+        List<ServiceInstance> local = List.of(instance("10.0.0.1", 80, "a", 1), instance("10.0.0.2", 80, "b", 1));
+        List<ServiceInstance> standby = List.of(atWest("10.2.0.1", "a"), atWest("10.0.0.2", "a"));
         assertEquals(
                 List.of("0 a 1 [10.0.0.1:80=1]", "0 b 1 [10.0.0.2:80=1]", "1 a 100 [10.2.0.1:80=100]"),
                 localities(assignment(new Audience("", Standby.WHOLE), local, standby)));
@@ -153,9 +153,9 @@ class AssignmentsTest {
 
     @Test
     void aStaticClusterGetsTheHeaviestOfALargerStandby() throws IOException {
-        List<Instance> local = List.of(instance("10.0.0.1", 80, "a", 1));
-        Instance canary = SiteCopy.decode("west", "{}", instance("10.2.0.1", 80, "a", 1));
-        List<Instance> standby = List.of(canary, atWest("10.2.0.2", "a"), atWest("10.2.0.3", "a"));
+        List<ServiceInstance> local = List.of(instance("10.0.0.1", 80, "a", 1));
+        ServiceInstance canary = SiteCopy.decode("west", "{}", instance("10.2.0.1", 80, "a", 1));
+        List<ServiceInstance> standby = List.of(canary, atWest("10.2.0.2", "a"), atWest("10.2.0.3", "a"));
         assertEquals(
                 List.of("0 a 1 [10.0.0.1:80=1]", "1 a 200 [10.2.0.2:80=100, 10.2.0.3:80=100]"),
                 localities(assignment(new Audience("", Standby.FOR_STATIC_CLUSTER), local, standby)));
@@ -170,7 +170,7 @@ class AssignmentsTest {
         int[] weights = {0, 1, 100, 65_535};
         for (int round = 0; round < 500; round++) {
             int ports = round == 0 ? 30_000 : 1 + random.nextInt(4);
-            List<Instance> instances = Stream.generate(() -> instance(
+            List<ServiceInstance> instances = Stream.generate(() -> instance(
                             addresses.get(random.nextInt(addresses.size())),
                             random.nextInt(ports),
                             zones.get(random.nextInt(zones.size())),
@@ -199,12 +199,12 @@ class AssignmentsTest {
     @Test
     void localitiesKeepTheirNamesWhileASplitServiceGrows() throws IOException {
         ServiceRules rules = ServiceRules.NONE.withSplit(new Split(Map.of("canary", 10)), "");
-        List<Instance> instances = new ArrayList<>();
+        List<ServiceInstance> instances = new ArrayList<>();
         instances.add(instance("10.0.0.1", 80, "", 100).toBuilder()
                 .tags(List.of("canary"))
                 .build());
         for (int port = 1; port <= 10; port++) {
-            instances.add(Instance.builder("web", "w" + port, new AgentIdentity("a", 1))
+            instances.add(ServiceInstance.builder("web", "w" + port, new AgentIdentity("a", 1))
                     .address("10.0.0.2", port)
                     .weight(100)
                     .build());

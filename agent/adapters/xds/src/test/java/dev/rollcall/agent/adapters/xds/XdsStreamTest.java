@@ -50,10 +50,10 @@ import dev.rollcall.registry.core.table.OnDemand;
 import dev.rollcall.registry.core.table.TableSubscription;
 import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.storage.api.EtcdError;
@@ -133,12 +133,13 @@ class XdsStreamTest {
         return listen(limits);
     }
 
-    private static Instance.Builder instance(String service, int port) {
-        return Instance.builder(service, "i" + port, new AgentIdentity("a", 1)).address("127.0.0.1", port);
+    private static ServiceInstance.Builder instance(String service, int port) {
+        return ServiceInstance.builder(service, "i" + port, new AgentIdentity("a", 1))
+                .address("127.0.0.1", port);
     }
 
-    private void put(Instance.Builder builder) {
-        Instance instance = builder.build();
+    private void put(ServiceInstance.Builder builder) {
+        ServiceInstance instance = builder.build();
         write(
                 instance.service(),
                 new KeyValue.Put(
@@ -498,7 +499,7 @@ class XdsStreamTest {
         assertEquals(1 + 1 + 5, xds.responses());
     }
 
-    private static Instance.Builder tagged(String service, int port, String... tags) {
+    private static ServiceInstance.Builder tagged(String service, int port, String... tags) {
         return instance(service, port).tags(List.of(tags));
     }
 

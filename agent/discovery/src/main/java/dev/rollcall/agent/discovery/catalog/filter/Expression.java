@@ -1,6 +1,6 @@
 package dev.rollcall.agent.discovery.catalog.filter;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
 
 /**
@@ -46,27 +46,27 @@ public interface Expression<T> {
     }
 
     /** Text equality. */
-    record TextEqual(Selector selector, String value) implements Expression<Instance> {
+    record TextEqual(Selector selector, String value) implements Expression<ServiceInstance> {
         @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
+        public boolean test(ServiceInstance instance, Runnable checkpoint) {
             checkpoint.run();
             return selector.hasText(instance, selector.field() == Field.ID ? value::equalsIgnoreCase : value::equals);
         }
     }
 
     /** Number equality. */
-    record NumberEqual(Field field, long value) implements Expression<Instance> {
+    record NumberEqual(Field field, long value) implements Expression<ServiceInstance> {
         @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
+        public boolean test(ServiceInstance instance, Runnable checkpoint) {
             checkpoint.run();
             return field.number(instance) == value;
         }
     }
 
     /** True if a text contains the value, the tags include it, or the metadata has it as a key. */
-    record Contains(Selector selector, String value) implements Expression<Instance> {
+    record Contains(Selector selector, String value) implements Expression<ServiceInstance> {
         @Override
-        public boolean test(Instance instance, Runnable checkpoint) {
+        public boolean test(ServiceInstance instance, Runnable checkpoint) {
             checkpoint.run();
             return switch (selector.kind()) {
                 case LIST -> instance.tags().contains(value);

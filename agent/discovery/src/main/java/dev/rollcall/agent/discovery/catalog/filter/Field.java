@@ -1,23 +1,23 @@
 package dev.rollcall.agent.discovery.catalog.filter;
 
 import dev.rollcall.agent.discovery.catalog.filter.FilterFields.Kind;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Fields of an instance record that a filter can test, named as in its JSON. */
 public enum Field {
-    SERVICE("service", Kind.TEXT, Instance::service),
-    ID("id", Kind.TEXT, Instance::id),
-    ADDRESS("address", Kind.TEXT, Instance::address),
-    PORT("port", Kind.NUMBER, Instance::port),
+    SERVICE("service", Kind.TEXT, ServiceInstance::service),
+    ID("id", Kind.TEXT, ServiceInstance::id),
+    ADDRESS("address", Kind.TEXT, ServiceInstance::address),
+    PORT("port", Kind.NUMBER, ServiceInstance::port),
     STATUS("status", Kind.TEXT, instance -> instance.status().text()),
-    ZONE("zone", Kind.TEXT, Instance::zone),
-    TAGS("tags", Kind.LIST, Instance::tags),
-    META("meta", Kind.MAP, Instance::meta),
-    WEIGHT("weight", Kind.NUMBER, Instance::weight),
-    TTL("ttl", Kind.NUMBER, Instance::ttlSeconds),
+    ZONE("zone", Kind.TEXT, ServiceInstance::zone),
+    TAGS("tags", Kind.LIST, ServiceInstance::tags),
+    META("meta", Kind.MAP, ServiceInstance::meta),
+    WEIGHT("weight", Kind.NUMBER, ServiceInstance::weight),
+    TTL("ttl", Kind.NUMBER, ServiceInstance::ttlSeconds),
     AGENT_ID("agent.id", Kind.TEXT, instance -> instance.agent().id()),
     AGENT_EPOCH("agent.epoch", Kind.NUMBER, instance -> instance.agent().epoch());
 
@@ -27,9 +27,9 @@ public enum Field {
     final Kind kind;
 
     @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
-    private final Function<Instance, Object> value;
+    private final Function<ServiceInstance, Object> value;
 
-    Field(String path, Kind kind, Function<Instance, Object> value) {
+    Field(String path, Kind kind, Function<ServiceInstance, Object> value) {
         this.path = path;
         this.kind = kind;
         this.value = value;
@@ -45,12 +45,12 @@ public enum Field {
     }
 
     /** Returns the value of a {@link Kind#TEXT} field. */
-    String text(Instance instance) {
+    String text(ServiceInstance instance) {
         return (String) value.apply(instance);
     }
 
     /** Returns the value of a {@link Kind#NUMBER} field. */
-    long number(Instance instance) {
+    long number(ServiceInstance instance) {
         return ((Number) value.apply(instance)).longValue();
     }
 }

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.discovery.catalog.filter;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 
 /**
  * Parses a condition on instances, such as {@code zone == "eu-1" and tags contains "blue"}. The syntax is that of Consul
@@ -21,7 +21,7 @@ public final class Filter {
      *
      * @throws FilterException if it is malformed, names an unknown field, or exceeds a limit
      */
-    public static Expression<Instance> parse(String text) {
+    public static Expression<ServiceInstance> parse(String text) {
         return parse(text, new InstanceFields());
     }
 

@@ -2,13 +2,13 @@ package dev.rollcall.agent.discovery.catalog.filter;
 
 import com.google.re2j.Pattern;
 import dev.rollcall.client.syntax.Labels;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** Fields of instance records, as {@link Expression}s. */
-final class InstanceFields implements FilterFields<Selector, Instance> {
+final class InstanceFields implements FilterFields<Selector, ServiceInstance> {
     @Override
     public Selector selector(List<String> path, int position) {
         if (path.get(0).equals(Field.META.path) && path.size() > 1) {
@@ -45,7 +45,7 @@ final class InstanceFields implements FilterFields<Selector, Instance> {
     }
 
     @Override
-    public Expression<Instance> equal(Selector selector, String value, int position) {
+    public Expression<ServiceInstance> equal(Selector selector, String value, int position) {
         if (selector.kind() == Kind.TEXT) {
             return new Expression.TextEqual(selector, selector.field() == Field.SERVICE ? Labels.of(value) : value);
         }
@@ -57,13 +57,13 @@ final class InstanceFields implements FilterFields<Selector, Instance> {
     }
 
     @Override
-    public Expression<Instance> contains(Selector selector, String value) {
+    public Expression<ServiceInstance> contains(Selector selector, String value) {
         return new Expression.Contains(selector, value);
     }
 
     /** True if a regular expression matches a part of a text. */
     @Override
-    public Expression<Instance> matches(Selector selector, Pattern pattern) {
+    public Expression<ServiceInstance> matches(Selector selector, Pattern pattern) {
         return (instance, checkpoint) -> {
             checkpoint.run();
             return selector.hasText(
@@ -75,7 +75,7 @@ final class InstanceFields implements FilterFields<Selector, Instance> {
 
     /** True if a text, the tags or the metadata are empty, or if the metadata key is missing. */
     @Override
-    public Expression<Instance> empty(Selector selector) {
+    public Expression<ServiceInstance> empty(Selector selector) {
         return (instance, checkpoint) -> {
             checkpoint.run();
             return switch (selector.kind()) {

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.discovery.catalog.filter;
 
 import dev.rollcall.agent.discovery.catalog.filter.FilterFields.Kind;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ public record Selector(Field field, @Nullable String key) {
     }
 
     /** Whether the selected text exists and passes a test. Service and id have two texts: the label and the registered one. */
-    boolean hasText(Instance instance, Predicate<String> test) {
+    boolean hasText(ServiceInstance instance, Predicate<String> test) {
         String text = key == null ? field.text(instance) : instance.meta().get(key);
         String registered = switch (field) {
             case SERVICE -> instance.registeredName();

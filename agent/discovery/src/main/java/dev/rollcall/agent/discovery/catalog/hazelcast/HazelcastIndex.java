@@ -16,7 +16,7 @@ import dev.rollcall.agent.discovery.catalog.InstanceIndex;
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.TableSnapshot;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,7 +43,7 @@ public final class HazelcastIndex implements InstanceIndex {
     private final IMap<String, IndexedInstance> map;
     private final Map<String, IndexedInstance> entries = new ConcurrentHashMap<>();
     /** Indexed instances of each service. */
-    private final Map<String, List<Instance>> indexed = new HashMap<>();
+    private final Map<String, List<ServiceInstance>> indexed = new HashMap<>();
 
     private @Nullable TableSnapshot currentSnapshot;
 
@@ -116,11 +116,11 @@ public final class HazelcastIndex implements InstanceIndex {
         entries.clear();
     }
 
-    private int replace(String service, List<Instance> instances, Map<String, IndexedInstance> batch) {
+    private int replace(String service, List<ServiceInstance> instances, Map<String, IndexedInstance> batch) {
         int changes = 0;
-        Map<String, Instance> before = new HashMap<>();
+        Map<String, ServiceInstance> before = new HashMap<>();
         indexed.getOrDefault(service, List.of()).forEach(instance -> before.put(instance.id(), instance));
-        for (Instance instance : instances) {
+        for (ServiceInstance instance : instances) {
             if (!instance.equals(before.remove(instance.id()))) {
                 batch.put(IndexedInstance.key(instance), new IndexedInstance(instance));
                 changes++;
@@ -129,7 +129,7 @@ public final class HazelcastIndex implements InstanceIndex {
                 write(batch);
             }
         }
-        for (Instance instance : before.values()) {
+        for (ServiceInstance instance : before.values()) {
             String key = IndexedInstance.key(instance);
             map.delete(key);
             entries.remove(key);
@@ -146,12 +146,12 @@ public final class HazelcastIndex implements InstanceIndex {
     }
 
     @Override
-    public @Nullable Expression<Instance> indexed(Expression<Instance> filter) {
+    public @Nullable Expression<ServiceInstance> indexed(Expression<ServiceInstance> filter) {
         return IndexPredicates.indexed(filter);
     }
 
     @Override
-    public List<Instance> find(Expression<Instance> expression) {
+    public List<ServiceInstance> find(Expression<ServiceInstance> expression) {
         return map.localKeySet(IndexPredicates.predicate(expression)).stream()
                 .map(entries::get)
                 .filter(Objects::nonNull)

@@ -5,7 +5,7 @@ import com.hazelcast.query.Predicates;
 import dev.rollcall.agent.discovery.catalog.IndexedInstance;
 import dev.rollcall.agent.discovery.catalog.filter.Expression;
 import dev.rollcall.agent.discovery.catalog.filter.Field;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -19,19 +19,19 @@ final class IndexPredicates {
     private IndexPredicates() {}
 
     /** Returns the indexable part of a filter; null if there is none. */
-    static @Nullable Expression<Instance> indexed(Expression<Instance> filter) {
-        if (filter instanceof Expression.And<Instance> and) {
-            List<Expression<Instance>> parts = indexed(and.operands());
+    static @Nullable Expression<ServiceInstance> indexed(Expression<ServiceInstance> filter) {
+        if (filter instanceof Expression.And<ServiceInstance> and) {
+            List<Expression<ServiceInstance>> parts = indexed(and.operands());
             return parts.isEmpty() ? null : parts.size() == 1 ? parts.get(0) : new Expression.And<>(parts);
         }
-        if (filter instanceof Expression.Or<Instance> or) {
-            List<Expression<Instance>> parts = indexed(or.operands());
+        if (filter instanceof Expression.Or<ServiceInstance> or) {
+            List<Expression<ServiceInstance>> parts = indexed(or.operands());
             return parts.size() == or.operands().size() ? new Expression.Or<>(parts) : null;
         }
         return predicateOf(filter) == null ? null : filter;
     }
 
-    private static List<Expression<Instance>> indexed(List<Expression<Instance>> operands) {
+    private static List<Expression<ServiceInstance>> indexed(List<Expression<ServiceInstance>> operands) {
         return operands.stream()
                 .map(IndexPredicates::indexed)
                 .filter(Objects::nonNull)
@@ -39,21 +39,21 @@ final class IndexPredicates {
     }
 
     /** Returns the predicate for an expression returned by {@link #indexed}. */
-    static Predicate<String, IndexedInstance> predicate(Expression<Instance> indexed) {
-        if (indexed instanceof Expression.And<Instance> and) {
+    static Predicate<String, IndexedInstance> predicate(Expression<ServiceInstance> indexed) {
+        if (indexed instanceof Expression.And<ServiceInstance> and) {
             return Predicates.and(predicates(and.operands()));
         }
-        if (indexed instanceof Expression.Or<Instance> or) {
+        if (indexed instanceof Expression.Or<ServiceInstance> or) {
             return Predicates.or(predicates(or.operands()));
         }
         return Objects.requireNonNull(predicateOf(indexed));
     }
 
-    private static Predicate<?, ?>[] predicates(List<Expression<Instance>> operands) {
+    private static Predicate<?, ?>[] predicates(List<Expression<ServiceInstance>> operands) {
         return operands.stream().map(IndexPredicates::predicate).toArray(Predicate<?, ?>[]::new);
     }
 
-    private static @Nullable Predicate<String, IndexedInstance> predicateOf(Expression<Instance> test) {
+    private static @Nullable Predicate<String, IndexedInstance> predicateOf(Expression<ServiceInstance> test) {
         if (test instanceof Expression.TextEqual equal) {
             String key = equal.selector().key();
             return switch (equal.selector().field()) {

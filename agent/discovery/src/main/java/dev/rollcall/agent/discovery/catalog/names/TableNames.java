@@ -3,7 +3,7 @@ package dev.rollcall.agent.discovery.catalog.names;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.SnapshotIndex;
 import dev.rollcall.registry.core.table.TableSnapshot;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -18,11 +18,12 @@ import java.util.stream.Stream;
 
 /** Indexes the addresses and the tags of a snapshot, each on the first query that needs it. */
 public record TableNames(Supplier<TableSnapshot> table) implements NameCatalog {
-    private static final SnapshotIndex<Map<String, List<Instance>>> BY_ADDRESS = new SnapshotIndex<>(TableNames::index);
+    private static final SnapshotIndex<Map<String, List<ServiceInstance>>> BY_ADDRESS =
+            new SnapshotIndex<>(TableNames::index);
     private static final SnapshotIndex<Set<String>> TAGS = new SnapshotIndex<>(TableNames::tags);
 
     @Override
-    public Future<List<Instance>> at(String address) {
+    public Future<List<ServiceInstance>> at(String address) {
         return Future.succeededFuture(BY_ADDRESS.of(table.get()).getOrDefault(address, List.of()));
     }
 
@@ -31,10 +32,10 @@ public record TableNames(Supplier<TableSnapshot> table) implements NameCatalog {
         return Future.succeededFuture(TAGS.of(table.get()).contains(tag.toLowerCase(Locale.ROOT)));
     }
 
-    private static Map<String, List<Instance>> index(TableSnapshot snapshot) {
-        Map<String, List<Instance>> index = new HashMap<>();
+    private static Map<String, List<ServiceInstance>> index(TableSnapshot snapshot) {
+        Map<String, List<ServiceInstance>> index = new HashMap<>();
         for (ServiceView service : snapshot.services()) {
-            for (Instance instance : service.instances()) {
+            for (ServiceInstance instance : service.instances()) {
                 byte[] address = NetUtil.createByteArrayFromIpAddressString(instance.address());
                 if (address != null) {
                     String canonical = NetUtil.bytesToIpAddress(address);

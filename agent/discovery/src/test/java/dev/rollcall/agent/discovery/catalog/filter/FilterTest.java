@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FilterTest {
 
     /** The same records as in {@code src/test/go-bexpr/main.go}. */
-    private static final List<Instance> RECORDS = List.of(
-            Instance.builder("web", "web-1", new AgentIdentity("a1", 5))
+    private static final List<ServiceInstance> RECORDS = List.of(
+            ServiceInstance.builder("web", "web-1", new AgentIdentity("a1", 5))
                     .address("10.0.0.1", 80)
                     .zone("eu-1")
                     .tags(List.of("blue", "v1"))
@@ -36,13 +36,13 @@ class FilterTest {
                     .weight(100)
                     .ttlSeconds(10)
                     .build(),
-            Instance.builder("web", "web-2", new AgentIdentity("a2", 6))
+            ServiceInstance.builder("web", "web-2", new AgentIdentity("a2", 6))
                     .address("10.0.0.2", 8080)
                     .status(Status.CRITICAL)
                     .weight(1)
                     .ttlSeconds(10)
                     .build(),
-            Instance.builder("db", "db-1", new AgentIdentity("a1", 5))
+            ServiceInstance.builder("db", "db-1", new AgentIdentity("a1", 5))
                     .address("db.example", 5432)
                     .status(Status.WARNING)
                     .zone("us")
@@ -53,7 +53,7 @@ class FilterTest {
                     .build());
 
     private static String evaluate(String text) {
-        Expression<Instance> filter;
+        Expression<ServiceInstance> filter;
         try {
             filter = Filter.parse(text);
         } catch (FilterException malformed) {
@@ -64,8 +64,8 @@ class FilterTest {
         return passes.toString();
     }
 
-    private static Instance inZone(String zone) {
-        return Instance.builder("web", "i", new AgentIdentity("a", 0))
+    private static ServiceInstance inZone(String zone) {
+        return ServiceInstance.builder("web", "i", new AgentIdentity("a", 0))
                 .address("h", 1)
                 .zone(zone)
                 .weight(1)
@@ -226,20 +226,20 @@ class FilterTest {
     /** A backtracking implementation would practically never finish. */
     @Test
     void matchesRegularExpressionsInLinearTime() {
-        Instance instance = inZone("a".repeat(100_000));
+        ServiceInstance instance = inZone("a".repeat(100_000));
         assertFalse(Filter.parse("zone matches \"^(a+)+$b\"").test(instance, FilterTest::noLimit));
     }
 
     @Test
     void checkpointAbortsMatchOfLongText() {
-        Instance instance = inZone("a".repeat(1_000_000));
+        ServiceInstance instance = inZone("a".repeat(1_000_000));
         AtomicInteger calls = new AtomicInteger();
         Runnable limit = () -> {
             if (calls.incrementAndGet() > 3) {
                 throw new IllegalStateException("enough");
             }
         };
-        Expression<Instance> filter = Filter.parse("zone matches \"(a|b)*c\"");
+        Expression<ServiceInstance> filter = Filter.parse("zone matches \"(a|b)*c\"");
         assertThrows(IllegalStateException.class, () -> filter.test(instance, limit));
     }
 
@@ -302,7 +302,7 @@ class FilterTest {
             }
             String text = String.join(random.nextInt(5) == 0 ? "" : " ", words);
             try {
-                Expression<Instance> filter = Filter.parse(text);
+                Expression<ServiceInstance> filter = Filter.parse(text);
                 RECORDS.forEach(record -> filter.test(record, FilterTest::noLimit));
                 parsed++;
             } catch (FilterException refused) {

@@ -11,7 +11,7 @@ import dev.rollcall.agent.testing.it.ControlPlane;
 import dev.rollcall.agent.testing.it.RunningCommand;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.imports.Importer;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
@@ -226,7 +226,7 @@ final class StoredRouting {
         }
 
         @Override
-        public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
+        public Collection<ServiceInstance> instancesOf(String service, Stream<ServiceInstance> stored) {
             return List.of();
         }
 

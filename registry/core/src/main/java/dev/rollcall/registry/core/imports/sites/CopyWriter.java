@@ -12,9 +12,9 @@ import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.StandaloneTable;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Status;
@@ -107,7 +107,7 @@ final class CopyWriter {
      * @param isReachable whether this site can use the address of an instance
      * @param isVerified whether the table holds the site of the link, and not another cluster at its addresses
      */
-    record Source(StandaloneTable table, Predicate<Instance> isReachable, BooleanSupplier isVerified) {}
+    record Source(StandaloneTable table, Predicate<ServiceInstance> isReachable, BooleanSupplier isVerified) {}
 
     /**
      * @param writes make the copies of a service equal to the source
@@ -116,7 +116,7 @@ final class CopyWriter {
     private record Difference(List<Op> writes, List<Op> dead) {}
 
     /** @param of an instance of the source that is known to have this digest, so that it need not be encoded again */
-    private record Copy(long digest, @Nullable Instance of) {}
+    private record Copy(long digest, @Nullable ServiceInstance of) {}
 
     CopyWriter(SiteImporters shared, String site, List<Compare> fence, Runnable onCaughtUp) {
         this.shared = shared;
@@ -263,10 +263,10 @@ final class CopyWriter {
         if (missing.isEmpty() || table.all().snapshot().isIncomplete(service)) {
             return Future.succeededFuture();
         }
-        Map<Instance, Long> lost = new LinkedHashMap<>();
+        Map<ServiceInstance, Long> lost = new LinkedHashMap<>();
         var range = new KeyValue.Range(prefix + service + "/", prefix + service + "0", BATCH, false, 0, false);
         Consumer<Pair> collect = pair -> {
-            Instance copy = InstanceRecord.decodeOrNull(
+            ServiceInstance copy = InstanceRecord.decodeOrNull(
                     InstanceRecord.INSTANCES + pair.key().substring(prefix.length()), pair.value());
             if (copy != null
                     && missing.contains(copy.id())
@@ -291,7 +291,7 @@ final class CopyWriter {
                         source -> source.table().all().snapshot().service(service))
                 .orElseGet(() -> ServiceView.of(service, 0, List.of()));
         // Endpoints come first, so that no list is empty in between.
-        List<Instance> wanted = source().stream()
+        List<ServiceInstance> wanted = source().stream()
                 .flatMap(source -> view.instances().stream().filter(source.isReachable()))
                 .sorted(Comparator.comparing(one -> !one.isEndpoint()))
                 .toList();
@@ -303,8 +303,8 @@ final class CopyWriter {
     }
 
     /** Sets {@link Copy#of} in the copies that equal their instance. */
-    private static void markStored(List<Instance> instances, Map<String, Copy> copies) {
-        for (Instance instance : instances) {
+    private static void markStored(List<ServiceInstance> instances, Map<String, Copy> copies) {
+        for (ServiceInstance instance : instances) {
             Copy copy = copies.get(instance.id());
             if (copy != null && (instance.equals(copy.of()) || copy.digest() == digest(SiteCopy.encode(instance)))) {
                 copies.put(instance.id(), new Copy(copy.digest(), instance));
@@ -313,7 +313,7 @@ final class CopyWriter {
     }
 
     /** @param wanted instances that have passed {@link #markStored} */
-    private Difference compare(String service, ServiceView view, List<Instance> wanted) {
+    private Difference compare(String service, ServiceView view, List<ServiceInstance> wanted) {
         Map<String, Copy> copies = copiesOf(service);
         String keys = prefix + service + "/";
         Set<String> gone = new TreeSet<>(copies.keySet());
@@ -327,7 +327,7 @@ final class CopyWriter {
                 writes.add(new Put(keys + ServiceRules.ID, rules, 0));
             }
         }
-        for (Instance instance : wanted) {
+        for (ServiceInstance instance : wanted) {
             gone.remove(instance.id());
             Copy copy = copies.get(instance.id());
             if (copy == null || !instance.equals(copy.of())) {

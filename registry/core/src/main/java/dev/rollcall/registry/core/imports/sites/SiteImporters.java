@@ -4,7 +4,7 @@ import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.StandaloneTable;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -48,7 +48,7 @@ public final class SiteImporters {
      *
      * @param isReachable whether the address of an instance means the same host at this site
      */
-    public record Connection(KeyValue store, Predicate<Instance> isReachable, Runnable close) {}
+    public record Connection(KeyValue store, Predicate<ServiceInstance> isReachable, Runnable close) {}
 
     /** Has to precede the start of the table. */
     public SiteImporters(EventLoop loop, KeyValue store, Sites sites, Options options) {

@@ -20,7 +20,6 @@ import dev.rollcall.registry.core.table.ReadBarrier;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.CheckTags;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
@@ -29,6 +28,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.KeyBudget;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -96,7 +96,7 @@ public final class ExternalServices {
 
         /** A record that cannot be decoded counts as absent. */
         @Nullable
-        Instance instance() {
+        ServiceInstance instance() {
             return record == null ? null : InstanceRecord.decodeOrNull(record.key(), record.value());
         }
     }
@@ -185,7 +185,7 @@ public final class ExternalServices {
      *
      * @param define gets the current definition, or null; may run more than once
      */
-    public Future<Instance> register(
+    public Future<ServiceInstance> register(
             String service,
             String id,
             Function<@Nullable ExternalService, ExternalService> define,
@@ -194,7 +194,7 @@ public final class ExternalServices {
     }
 
     /** Like {@link #register}, for a definition that exists. */
-    public Future<Instance> change(
+    public Future<ServiceInstance> change(
             String service, String id, UnaryOperator<ExternalService> change, StoreWriter writer) {
         Function<@Nullable ExternalService, ExternalService> define = earlier -> {
             if (earlier == null) {
@@ -206,9 +206,9 @@ public final class ExternalServices {
         return register(service, id, define, writer);
     }
 
-    private Future<Instance> register(
+    private Future<ServiceInstance> register(
             Stored stored, Function<@Nullable ExternalService, ExternalService> define, StoreWriter writer) {
-        Instance earlier = stored.instance();
+        ServiceInstance earlier = stored.instance();
         requireExternal(earlier);
         Pair defined = stored.definition();
         ExternalService before = decodeOrNull(defined);
@@ -217,7 +217,7 @@ public final class ExternalServices {
         if (earlier != null && defined != null && defined.value().equals(value)) {
             return Future.succeededFuture(earlier);
         }
-        Instance instance = external.instanceAfter(earlier);
+        ServiceInstance instance = external.instanceAfter(earlier);
         List<Op> writes = writesOf(stored, instance);
         writes.add(new Put(ExternalService.key(stored.service(), stored.id()), value, 0));
         // A change that ends the traffic is never refused.
@@ -228,7 +228,7 @@ public final class ExternalServices {
                 .map(instance);
     }
 
-    private static void requireExternal(@Nullable Instance stored) {
+    private static void requireExternal(@Nullable ServiceInstance stored) {
         if (stored != null && !stored.details().external()) {
             String agent = stored.agent().id();
             String problem = stored.details().imported()
@@ -268,7 +268,7 @@ public final class ExternalServices {
                 });
     }
 
-    private static List<Op> writesOf(Stored stored, Instance instance) {
+    private static List<Op> writesOf(Stored stored, ServiceInstance instance) {
         String record = InstanceRecord.encode(instance).encode();
         if (stored.record() != null) {
             record = InstanceRequests.keepRequest(stored.record().value(), record);
@@ -302,18 +302,18 @@ public final class ExternalServices {
 
     /** An instance that vanishes while it has traffic counts as lost, in the history and for the protection of its service. */
     private static List<Op> drain(Stored stored, String user) {
-        Instance instance = stored.instance();
+        ServiceInstance instance = stored.instance();
         if (instance == null || !instance.details().external()) {
             return new ArrayList<>();
         }
         InstanceUsers users = InstanceUsers.of(instance.details().users().registration(), user);
         InstanceDetails details = instance.details().withUsers(users).withOverride(InstanceOverride.NONE);
-        Instance draining = instance.withStatus(Status.DRAINING);
+        ServiceInstance draining = instance.withStatus(Status.DRAINING);
         return writesOf(stored, draining.withDetails(details.withReason("deregistration requested")));
     }
 
     /** Returns the external instances that this agent's table holds. */
-    Stream<Instance> listed() {
+    Stream<ServiceInstance> listed() {
         return table.snapshot().services().stream()
                 .flatMap(view -> view.instances().stream())
                 .filter(instance -> instance.details().external());
@@ -329,7 +329,7 @@ public final class ExternalServices {
             if (stored.definition() == null) {
                 return removeRecord(service, id, writer);
             }
-            Instance instance = stored.instance();
+            ServiceInstance instance = stored.instance();
             if (stored.definition().modRevision() > seenRevision
                     || instance == null
                     || !instance.details().external()
@@ -341,7 +341,7 @@ public final class ExternalServices {
     }
 
     /** Probes that have passed become warnings. The traffic stays, because nothing shows that the instance is dead. */
-    private static Instance unchecked(Instance instance) {
+    private static ServiceInstance unchecked(ServiceInstance instance) {
         InstanceDetails details = instance.details();
         List<CheckSummary> checks = details.checks().stream()
                 .map(check -> check.status() == Status.PASSING && !check.type().equals(CheckAction.Type.TTL.text())
@@ -356,7 +356,7 @@ public final class ExternalServices {
 
     private Future<Void> removeRecord(String service, String id, StoreWriter writer) {
         return update(service, id, stored -> {
-            Instance instance = stored.instance();
+            ServiceInstance instance = stored.instance();
             if (stored.definition() != null
                     || instance == null
                     || !instance.details().external()) {

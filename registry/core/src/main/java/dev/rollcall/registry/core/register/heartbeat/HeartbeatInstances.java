@@ -15,9 +15,9 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.ReadBarrier;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -87,7 +87,8 @@ public final class HeartbeatInstances {
         /** Returns the record of a request that only its process may make, or null if there is none. */
         @Nullable
         HeartbeatRecord own() {
-            Instance other = pair == null || record != null ? null : InstanceRecord.decodeOrNull(key(), pair.value());
+            ServiceInstance other =
+                    pair == null || record != null ? null : InstanceRecord.decodeOrNull(key(), pair.value());
             if (other != null) {
                 throw new RequestFailedException(
                         Kind.CONFLICT,
@@ -114,7 +115,7 @@ public final class HeartbeatInstances {
      * @param isOutdated whether the given instance is older than a stored one, which then stays
      * @param initial applies unless an operator has drained the instance
      */
-    public Future<Void> register(Instance given, Predicate<Instance> isOutdated, OverrideChange initial) {
+    public Future<Void> register(ServiceInstance given, Predicate<ServiceInstance> isOutdated, OverrideChange initial) {
         return update(given.service(), given.id(), stored -> {
             HeartbeatRecord before = stored.own();
             HeartbeatRecord defined = before == null
@@ -148,7 +149,7 @@ public final class HeartbeatInstances {
      *
      * @param isCurrent whether the stored definition is the one that the process has
      */
-    public Future<Boolean> heartbeat(String service, String id, Predicate<Instance> isCurrent) {
+    public Future<Boolean> heartbeat(String service, String id, Predicate<ServiceInstance> isCurrent) {
         return update(service, id, stored -> {
             HeartbeatRecord record = stored.record();
             if (record == null) {
@@ -169,7 +170,7 @@ public final class HeartbeatInstances {
     }
 
     /** Changes the definition of an instance. The function may run more than once. */
-    public Future<Void> change(String service, String id, UnaryOperator<Instance> change) {
+    public Future<Void> change(String service, String id, UnaryOperator<ServiceInstance> change) {
         return update(service, id, stored -> {
             HeartbeatRecord record = stored.required();
             return write(stored, record.registered(change.apply(record.reported())))
@@ -178,7 +179,8 @@ public final class HeartbeatInstances {
     }
 
     /** Changes the override of an instance, and returns the instance; empty if there is none that sends heartbeats. */
-    public Future<Optional<Instance>> override(String service, String id, OverrideChange change, StoreWriter writer) {
+    public Future<Optional<ServiceInstance>> override(
+            String service, String id, OverrideChange change, StoreWriter writer) {
         return update(service, id, stored -> {
             HeartbeatRecord record = stored.record();
             if (record == null) {
@@ -203,7 +205,7 @@ public final class HeartbeatInstances {
      * @param isMeant whether the request applies to the stored registration, which stays otherwise
      * @param user for the history; empty without authentication
      */
-    public Future<Void> deregister(String service, String id, Predicate<Instance> isMeant, String user) {
+    public Future<Void> deregister(String service, String id, Predicate<ServiceInstance> isMeant, String user) {
         return update(service, id, stored -> {
             HeartbeatRecord record = stored.required();
             if (!isMeant.test(record.reported())) {
@@ -218,7 +220,8 @@ public final class HeartbeatInstances {
     }
 
     /** Applies a result of the guard, unless another process has registered since its probe. */
-    private Future<Boolean> setPortClosed(String service, String id, Predicate<Instance> wasProbed, boolean closed) {
+    private Future<Boolean> setPortClosed(
+            String service, String id, Predicate<ServiceInstance> wasProbed, boolean closed) {
         return update(service, id, stored -> {
             HeartbeatRecord record = stored.record();
             return record == null || record.portClosed() == closed || !wasProbed.test(record.reported())
@@ -256,7 +259,7 @@ public final class HeartbeatInstances {
     }
 
     private Future<Long> put(Stored stored, HeartbeatRecord record, String value, long lease, StoreWriter writer) {
-        Instance listed = record.listed();
+        ServiceInstance listed = record.listed();
         String endpoint = InstanceRecord.endpointKey(stored.service(), stored.id());
         Op ofEndpoint = listed.isEndpoint() && listed.port() != 0
                 ? new Put(endpoint, InstanceRecord.encodeEndpoint(listed).encode(), lease)

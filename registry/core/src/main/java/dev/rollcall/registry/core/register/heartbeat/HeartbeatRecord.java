@@ -2,12 +2,12 @@ package dev.rollcall.registry.core.register.heartbeat;
 
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param reported the instance as its process has registered it
  * @param portClosed whether an agent has seen its port close, and no heartbeat has arrived since
  */
-record HeartbeatRecord(Instance reported, InstanceOverride override, boolean portClosed) {
+record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, boolean portClosed) {
 
     private static final String FIELD = "heartbeat";
 
@@ -32,9 +32,9 @@ record HeartbeatRecord(Instance reported, InstanceOverride override, boolean por
             return null;
         }
         try {
-            Instance listed = InstanceRecord.decode(pair.key(), pair.value());
+            ServiceInstance listed = InstanceRecord.decode(pair.key(), pair.value());
             JsonReader own = new JsonReader(new JsonObject(pair.value())).child(FIELD);
-            Instance reported = listed.toBuilder()
+            ServiceInstance reported = listed.toBuilder()
                     .status(Status.parse(own.text("status")))
                     .weight(own.number("weight"))
                     .tags(own.texts("tags"))
@@ -60,8 +60,8 @@ record HeartbeatRecord(Instance reported, InstanceOverride override, boolean por
     }
 
     /** Returns the instance as lookups show it. */
-    Instance listed() {
-        Instance own = override.isEmpty() ? reported : override.applyTo(reported);
+    ServiceInstance listed() {
+        ServiceInstance own = override.isEmpty() ? reported : override.applyTo(reported);
         String drain = override.maintenance();
         if (drain != null) {
             return withStatus(own, Status.DRAINING, drain);
@@ -71,7 +71,7 @@ record HeartbeatRecord(Instance reported, InstanceOverride override, boolean por
                 : own;
     }
 
-    private static Instance withStatus(Instance instance, Status status, String reason) {
+    private static ServiceInstance withStatus(ServiceInstance instance, Status status, String reason) {
         return instance.withStatus(status).withDetails(instance.details().withReason(reason));
     }
 
@@ -85,7 +85,7 @@ record HeartbeatRecord(Instance reported, InstanceOverride override, boolean por
     }
 
     /** Returns the record with a new registration, which keeps the override and the user who has set it. */
-    HeartbeatRecord registered(Instance next) {
+    HeartbeatRecord registered(ServiceInstance next) {
         InstanceUsers users = InstanceUsers.of(next.details().users().registration(), users().drain());
         return new HeartbeatRecord(next.withDetails(next.details().withUsers(users)), override, portClosed);
     }
@@ -102,11 +102,11 @@ record HeartbeatRecord(Instance reported, InstanceOverride override, boolean por
 
     /** Returns the last record of an instance. One that vanishes while it has traffic would count as lost. */
     HeartbeatRecord deregistered(String user) {
-        Instance leaving = withStatus(drainedBy(user), Status.DRAINING, "deregistration requested");
+        ServiceInstance leaving = withStatus(drainedBy(user), Status.DRAINING, "deregistration requested");
         return new HeartbeatRecord(leaving, InstanceOverride.NONE, false);
     }
 
-    private Instance drainedBy(String user) {
+    private ServiceInstance drainedBy(String user) {
         return reported.withDetails(reported.details().withUsers(InstanceUsers.of(users().registration(), user)));
     }
 

@@ -3,7 +3,7 @@ package dev.rollcall.registry.core.register.heartbeat;
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.core.liveness.Prober;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ final class PortGuard {
     interface Writer {
 
         /** Returns whether the record has changed. */
-        Future<Boolean> setPortClosed(String service, String id, Predicate<Instance> wasProbed, boolean closed);
+        Future<Boolean> setPortClosed(String service, String id, Predicate<ServiceInstance> wasProbed, boolean closed);
     }
 
     private record Name(String service, String id) {}
@@ -104,12 +104,12 @@ final class PortGuard {
                 loop, probes, Prober.INTERVAL_MS, (address, outcome, changed) -> probed(address, outcome, false));
     }
 
-    private static int definitionOf(Instance instance) {
+    private static int definitionOf(ServiceInstance instance) {
         return Objects.hash(instance.hostPort(), instance.details().attributes().texts());
     }
 
     /** Notes a heartbeat or a registration. */
-    void heardFrom(Instance instance) {
+    void heardFrom(ServiceInstance instance) {
         Name name = new Name(instance.service(), instance.id());
         Port known = ports.get(instance.hostPort());
         Heard before = known == null ? null : known.instances.get(name);
@@ -132,7 +132,7 @@ final class PortGuard {
         }
     }
 
-    void forget(Instance instance) {
+    void forget(ServiceInstance instance) {
         Port port = ports.get(instance.hostPort());
         if (port != null && port.instances.remove(new Name(instance.service(), instance.id())) != null) {
             instances--;

@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.table.ranks;
 
 import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 
 /** Applies {@code ServiceRules.protectBelow}: when too many checks fail at once, their cause is probably one that all instances share. */
@@ -41,11 +41,11 @@ final class KeptInstances {
                         .toList());
     }
 
-    private static boolean isReachable(Instance instance) {
+    private static boolean isReachable(ServiceInstance instance) {
         return !instance.details().doubt().reach().hasFailed();
     }
 
-    private static Instance change(Instance instance, Failure from, Failure to) {
+    private static ServiceInstance change(ServiceInstance instance, Failure from, Failure to) {
         return instance.details().failure() == from
                 ? instance.withDetails(instance.details().withFailure(to))
                 : instance;

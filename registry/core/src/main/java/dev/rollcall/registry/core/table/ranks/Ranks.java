@@ -3,8 +3,8 @@ package dev.rollcall.registry.core.table.ranks;
 import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.Target;
@@ -90,7 +90,7 @@ public final class Ranks {
         for (String site : rule.to()) {
             CorrectedList copies =
                     copiesBySite.containsKey(site) ? KeptInstances.without(copiesBySite.get(site)) : null;
-            if (copies != null && copies.instances().stream().anyMatch(Instance::isEndpoint)) {
+            if (copies != null && copies.instances().stream().anyMatch(ServiceInstance::isEndpoint)) {
                 (isLost(copies) ? lost : linked).put(site, copies);
             }
         }
@@ -101,7 +101,7 @@ public final class Ranks {
     /** All endpoints of a site have that reason, or none. */
     private static boolean isLost(CorrectedList copies) {
         return copies.instances().stream()
-                .filter(Instance::isEndpoint)
+                .filter(ServiceInstance::isEndpoint)
                 .limit(1)
                 .anyMatch(one -> one.details().doubt().reason() == Doubt.Reason.LINK_LOST);
     }
@@ -115,7 +115,7 @@ public final class Ranks {
             Set<Use> staying,
             Set<Use> needed) {
         Split split = splitOf(local, List.of(tag));
-        List<Instance> own = tagged(local, tag);
+        List<ServiceInstance> own = tagged(local, tag);
         long reliable = reliable(own, split);
         Rank best = Rank.best(own, split);
         List<CorrectedList> added = new ArrayList<>();
@@ -150,7 +150,7 @@ public final class Ranks {
      */
     public static CorrectedList standby(CorrectedList list, List<CorrectedList> usableSites, Target target) {
         CorrectedList none = list.with(List.of());
-        List<Instance> endpoints =
+        List<ServiceInstance> endpoints =
                 usableSites.isEmpty() ? List.of() : list.rules().endpointsOf(list.instances());
         for (CorrectedList site : usableSites) {
             String name = site.instances().get(0).site();
@@ -170,7 +170,7 @@ public final class Ranks {
         return tagsOf(rule).anyMatch(tag -> reliable(tagged(local, tag), splitOf(local, List.of(tag))) < rule.below());
     }
 
-    private static long reliable(List<Instance> instances, Split split) {
+    private static long reliable(List<ServiceInstance> instances, Split split) {
         return instances.stream()
                 .filter(one -> one.status().getsTraffic()
                         && one.status() != Status.SUSPECT
@@ -179,9 +179,10 @@ public final class Ranks {
     }
 
     /** Returns those of the selected copies that would get traffic at their own site, with their own weights. */
-    private static CorrectedList offerOf(CorrectedList site, List<Instance> selected) {
-        Set<String> ids =
-                site.rules().endpointsOf(selected).stream().map(Instance::id).collect(Collectors.toSet());
+    private static CorrectedList offerOf(CorrectedList site, List<ServiceInstance> selected) {
+        Set<String> ids = site.rules().endpointsOf(selected).stream()
+                .map(ServiceInstance::id)
+                .collect(Collectors.toSet());
         return site.with(selected.stream().filter(one -> ids.contains(one.id())).toList());
     }
 
@@ -204,7 +205,7 @@ public final class Ranks {
         return Stream.concat(Stream.of(WHOLE), rule.tags().stream());
     }
 
-    private static List<Instance> tagged(CorrectedList list, String tag) {
+    private static List<ServiceInstance> tagged(CorrectedList list, String tag) {
         return tag.equals(WHOLE)
                 ? list.instances()
                 : list.instances().stream().filter(one -> one.hasTag(tag)).toList();

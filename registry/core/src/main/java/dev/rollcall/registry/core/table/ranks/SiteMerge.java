@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.table.ranks;
 
 import dev.rollcall.registry.core.liveness.CorrectedList;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
@@ -19,16 +19,16 @@ public final class SiteMerge {
      * of each site divides its own part.
      */
     public static CorrectedList of(CorrectedList local, List<CorrectedList> others) {
-        Map<String, Instance> byId = new TreeMap<>();
+        Map<String, ServiceInstance> byId = new TreeMap<>();
         local.instances().forEach(instance -> byId.put(instance.id(), instance));
         ServiceRules rules = local.rules();
         boolean replaced = rules.split().isEmpty()
                 && others.size() == 1
-                && local.instances().stream().noneMatch(Instance::isEndpoint);
+                && local.instances().stream().noneMatch(ServiceInstance::isEndpoint);
         Split split = (replaced ? others.get(0).rules() : rules).split();
         for (CorrectedList other : others) {
-            for (Instance copy : split.isEmpty() ? withSharesAsWeights(other) : other.instances()) {
-                Instance added = copy;
+            for (ServiceInstance copy : split.isEmpty() ? withSharesAsWeights(other) : other.instances()) {
+                ServiceInstance added = copy;
                 while (byId.putIfAbsent(added.id(), added) != null) {
                     added = SiteCopy.renamed(added);
                 }
@@ -38,15 +38,15 @@ public final class SiteMerge {
     }
 
     /** The sum of the weights stays, so that the split does not change the share of the whole list beside others. */
-    private static List<Instance> withSharesAsWeights(CorrectedList list) {
-        List<Instance> instances = list.instances();
+    private static List<ServiceInstance> withSharesAsWeights(CorrectedList list) {
+        List<ServiceInstance> instances = list.instances();
         if (list.rules().split().isEmpty()) {
             return instances;
         }
-        List<Instance> endpoints = list.rules().endpointsOf(instances);
-        double own = weightOf(instances.stream().filter(Instance::isEndpoint));
+        List<ServiceInstance> endpoints = list.rules().endpointsOf(instances);
+        double own = weightOf(instances.stream().filter(ServiceInstance::isEndpoint));
         double scale = Math.min(1, own / weightOf(endpoints.stream()));
-        Stream<Instance> scaled = endpoints.stream()
+        Stream<ServiceInstance> scaled = endpoints.stream()
                 .map(one -> one.toBuilder()
                         .weight((int) Math.max(1, Math.round(one.weight() * scale)))
                         .build());
@@ -54,7 +54,7 @@ public final class SiteMerge {
                 .toList();
     }
 
-    private static double weightOf(Stream<Instance> some) {
-        return some.mapToDouble(Instance::effectiveWeight).sum();
+    private static double weightOf(Stream<ServiceInstance> some) {
+        return some.mapToDouble(ServiceInstance::effectiveWeight).sum();
     }
 }

@@ -2,8 +2,8 @@ package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import java.util.ArrayList;
@@ -32,13 +32,13 @@ public final class ListLoad {
     final long knownRevision;
 
     final long knownGeneration;
-    final Map<String, SortedMap<String, Instance>> listed = new TreeMap<>();
+    final Map<String, SortedMap<String, ServiceInstance>> listed = new TreeMap<>();
     final Map<String, Long> lastWrites = new HashMap<>();
     /** The listed instances that cannot expire. */
-    final Set<Instance> lasting = Collections.newSetFromMap(new IdentityHashMap<>());
+    final Set<ServiceInstance> lasting = Collections.newSetFromMap(new IdentityHashMap<>());
     /** The listed endpoints that the current content lacks, although their records are older. */
-    final Set<Instance> reappeared =
-            new TreeSet<>(Comparator.comparing(Instance::service).thenComparing(Instance::id));
+    final Set<ServiceInstance> reappeared =
+            new TreeSet<>(Comparator.comparing(ServiceInstance::service).thenComparing(ServiceInstance::id));
     /** Services whose loss an operator has confirmed after the current content. */
     final List<String> confirmed = new ArrayList<>();
 
@@ -112,18 +112,18 @@ public final class ListLoad {
         }
     }
 
-    private boolean add(@Nullable Instance decoded, Pair pair) {
+    private boolean add(@Nullable ServiceInstance decoded, Pair pair) {
         if (decoded == null) {
             return false;
         }
-        Instance known = content.equalTo(decoded);
+        ServiceInstance known = content.equalTo(decoded);
         long size = known == null ? space.sizeOf(decoded) : 0;
         if (size > 0 && !fitsBesideContent(decoded.service(), size) && space.bytes() + size <= content.maxBytes()) {
             // It fits into the next list, when the current content is gone.
             space.omit(decoded, 0);
             return false;
         }
-        Instance instance = known != null ? known : space.share(content.share(decoded));
+        ServiceInstance instance = known != null ? known : space.share(content.share(decoded));
         if (!space.add(instance, content.maxBytes(), this::instancesOf, this::remove)) {
             return false;
         }
@@ -147,19 +147,19 @@ public final class ListLoad {
                 && (!takesReserve || (space.shares().of(name) <= content.maxBytes() / 8 && !space.isLargest(name)));
     }
 
-    private void remove(Instance displaced) {
+    private void remove(ServiceInstance displaced) {
         instancesOf(displaced.service()).remove(displaced.id());
         lasting.remove(displaced);
         reappeared.remove(displaced);
         changed(content.equalTo(displaced) == null ? -space.sizeOf(displaced) : 0);
     }
 
-    private SortedMap<String, Instance> instancesOf(String name) {
+    private SortedMap<String, ServiceInstance> instancesOf(String name) {
         return listed.computeIfAbsent(name, ignored -> new TreeMap<>());
     }
 
     /** Returns the listed instances of a service, by id. */
-    SortedMap<String, Instance> of(String name) {
+    SortedMap<String, ServiceInstance> of(String name) {
         return listed.getOrDefault(name, Collections.emptySortedMap());
     }
 }

@@ -2,9 +2,9 @@ package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -26,7 +26,7 @@ public final class RecordReader {
     /** Names the table in the log. Both fields are set before the table starts. */
     private String title = "endpoint table";
     /** Gets the value of each valid record with its instance, and returns what the table holds. */
-    private BiFunction<String, Instance, Instance> adapter = (value, instance) -> instance;
+    private BiFunction<String, ServiceInstance, ServiceInstance> adapter = (value, instance) -> instance;
 
     /** Service name and instance id of a key. */
     public record InstanceName(String service, String id) {
@@ -46,7 +46,7 @@ public final class RecordReader {
     }
 
     /** Makes this the reader of the copies of another site. */
-    public void ofSite(String site, BiFunction<String, Instance, Instance> ofCopies) {
+    public void ofSite(String site, BiFunction<String, ServiceInstance, ServiceInstance> ofCopies) {
         title = "site " + site;
         adapter = ofCopies;
     }
@@ -56,7 +56,7 @@ public final class RecordReader {
     }
 
     /** Returns what the table would hold for a valid record. */
-    public Instance adapt(String value, Instance decoded) {
+    public ServiceInstance adapt(String value, ServiceInstance decoded) {
         return adapter.apply(value, decoded);
     }
 
@@ -67,7 +67,7 @@ public final class RecordReader {
 
     /** Returns null if the record is invalid. */
     @Nullable
-    Instance decode(Pair pair) {
+    ServiceInstance decode(Pair pair) {
         try {
             return adapter.apply(pair.value(), InstanceRecord.decode(pair.key(), pair.value()));
         } catch (InvalidServiceException invalid) {

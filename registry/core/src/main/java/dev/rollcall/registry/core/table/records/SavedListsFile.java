@@ -1,10 +1,10 @@
 package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.ServiceUsers;
 import dev.rollcall.registry.model.SiteCopy;
@@ -89,7 +89,7 @@ public record SavedListsFile(Path path, int maxBytes) {
     }
 
     /** What the store has of one service at one site. */
-    public record Stored(String site, ServiceRules rules, List<Instance> instances) {}
+    public record Stored(String site, ServiceRules rules, List<ServiceInstance> instances) {}
 
     /**
      * What is written.
@@ -180,7 +180,7 @@ public record SavedListsFile(Path path, int maxBytes) {
                 lines.add(() ->
                         utf8(line(ServiceRules.key(service), stored.rules().encode())));
             }
-            for (Instance one : stored.instances()) {
+            for (ServiceInstance one : stored.instances()) {
                 // Only a copy can be stored as a suspect. Otherwise the two encodings are equal.
                 lines.add(() -> utf8(line(InstanceRecord.instanceKey(service, one.id()), SiteCopy.encode(one))));
             }

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.core.table.records;
 
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -39,12 +39,12 @@ final class SharedParts {
         return part instanceof Map<?, ?> map ? List.copyOf(map.keySet()) : List.of();
     }
 
-    void add(Instance instance) {
+    void add(ServiceInstance instance) {
         count(1);
         partsOf(instance).forEach(part -> slots[slotOf(part)] = part);
     }
 
-    void remove(Instance instance) {
+    void remove(ServiceInstance instance) {
         count(-1);
         partsOf(instance).forEach(part -> slots[slotOf(part)] = null);
     }
@@ -56,7 +56,7 @@ final class SharedParts {
         }
     }
 
-    private List<Object> partsOf(Instance one) {
+    private List<Object> partsOf(ServiceInstance one) {
         InstanceDetails details = one.details();
         return slots.length == 0
                 ? List.of()

@@ -2,8 +2,8 @@ package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -45,7 +45,7 @@ final class SharedTexts {
     }
 
     /** Returns an equal instance that refers to the texts that are held. */
-    Instance share(Instance instance) {
+    ServiceInstance share(ServiceInstance instance) {
         Map<String, String> added = new HashMap<>();
         UnaryOperator<String> held = text -> {
             Use use = uses.get(text);
@@ -64,7 +64,7 @@ final class SharedTexts {
                 .toList();
         String address = parts.share(instance.address());
         String agentAddress = details.agentAddress().equals(address) ? address : details.agentAddress();
-        return Instance.builder(held.apply(instance.service()), instance.id(), parts.share(instance.agent()))
+        return ServiceInstance.builder(held.apply(instance.service()), instance.id(), parts.share(instance.agent()))
                 .address(address, instance.port())
                 .status(instance.status())
                 .zone(held.apply(instance.zone()))
@@ -87,7 +87,7 @@ final class SharedTexts {
     }
 
     /** Returns by how much {@link #add} would increase {@link #bytes}. */
-    long missingBytes(Instance instance) {
+    long missingBytes(ServiceInstance instance) {
         Use service = uses.get(instance.service());
         long missing = service == null || service.instances == 0 ? SERVICE_BYTES : 0;
         for (String text : new HashSet<>(texts(instance))) {
@@ -97,7 +97,7 @@ final class SharedTexts {
     }
 
     /** Holds the texts of a result of {@link #share}. */
-    void add(Instance instance) {
+    void add(ServiceInstance instance) {
         parts.add(instance);
         for (String text : texts(instance)) {
             bytes += uses.computeIfAbsent(text, Use::new).count++ == 0 ? bytesOf(text) : 0;
@@ -105,7 +105,7 @@ final class SharedTexts {
         bytes += serviceOf(instance).instances++ == 0 ? SERVICE_BYTES : 0;
     }
 
-    void remove(Instance instance) {
+    void remove(ServiceInstance instance) {
         parts.remove(instance);
         bytes -= --serviceOf(instance).instances == 0 ? SERVICE_BYTES : 0;
         for (String text : texts(instance)) {
@@ -115,7 +115,7 @@ final class SharedTexts {
         }
     }
 
-    private Use serviceOf(Instance instance) {
+    private Use serviceOf(ServiceInstance instance) {
         return Objects.requireNonNull(uses.get(instance.service()));
     }
 
@@ -123,7 +123,7 @@ final class SharedTexts {
         return USE_BYTES + Footprint.of(text);
     }
 
-    private static List<String> texts(Instance instance) {
+    private static List<String> texts(ServiceInstance instance) {
         List<String> texts = new ArrayList<>(instance.tags());
         InstanceDetails details = instance.details();
         Collections.addAll(texts, instance.service(), instance.zone(), details.node());

@@ -4,8 +4,8 @@ import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
 import dev.rollcall.registry.model.BudgetShares;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.heap.HeapShares;
@@ -41,7 +41,7 @@ public final class StoredLists {
     private static final Logger LOG = LoggerFactory.getLogger(StoredLists.class);
 
     /** The instances of each service, sorted by id. It has empty lists only while it holds single services. */
-    private final Map<String, List<Instance>> byService = new HashMap<>();
+    private final Map<String, List<ServiceInstance>> byService = new HashMap<>();
 
     private final RecordReader reader = new RecordReader();
     private volatile long maxBytes = HeapShares.ofThisProcess().defaultTableBytes();
@@ -78,7 +78,7 @@ public final class StoredLists {
     }
 
     /** Returns the instances of a service, sorted by id. */
-    public List<Instance> instances(String service) {
+    public List<ServiceInstance> instances(String service) {
         return byService.getOrDefault(service, List.of());
     }
 
@@ -187,30 +187,30 @@ public final class StoredLists {
     }
 
     /** Returns an equal instance that shares its texts with the stored ones. */
-    Instance share(Instance instance) {
+    ServiceInstance share(ServiceInstance instance) {
         return space.bytes() == 0 ? instance : space.share(instance);
     }
 
     /** Returns null if the table has no such instance. */
-    public @Nullable Instance instance(String service, String id) {
-        List<Instance> stored = instances(service);
+    public @Nullable ServiceInstance instance(String service, String id) {
+        List<ServiceInstance> stored = instances(service);
         int at = Collections.binarySearch(stored, id, (one, other) -> idOf(one).compareTo(idOf(other)));
         return at >= 0 ? stored.get(at) : null;
     }
 
     private static String idOf(Object instanceOrId) {
-        return instanceOrId instanceof Instance instance ? instance.id() : (String) instanceOrId;
+        return instanceOrId instanceof ServiceInstance instance ? instance.id() : (String) instanceOrId;
     }
 
     /** Returns the stored instance that equals this one; null if there is none. */
     @Nullable
-    Instance equalTo(Instance instance) {
-        Instance stored = instance(instance.service(), instance.id());
+    ServiceInstance equalTo(ServiceInstance instance) {
+        ServiceInstance stored = instance(instance.service(), instance.id());
         return instance.equals(stored) ? stored : null;
     }
 
     /** Whether the table has the complete list of a service, and this instance is not in it. */
-    boolean lacks(Instance instance) {
+    boolean lacks(ServiceInstance instance) {
         String service = instance.service();
         return holds(service) && !space.omissions().concern(service) && instance(service, instance.id()) == null;
     }
@@ -272,8 +272,8 @@ public final class StoredLists {
         }
         boolean wasIncomplete = space.omissions().concern(service);
         Update update = new Update();
-        SortedMap<String, Instance> instances = update.instancesOf(service);
-        for (Instance last : instances(service)) {
+        SortedMap<String, ServiceInstance> instances = update.instancesOf(service);
+        for (ServiceInstance last : instances(service)) {
             unregister(instances, last.id());
             if (!load.of(service).containsKey(last.id())) {
                 records.removed(last, wasConfirmed && !load.isIncomplete());
@@ -333,7 +333,7 @@ public final class StoredLists {
     }
 
     private void forget(String service) {
-        for (Instance last : instances(service)) {
+        for (ServiceInstance last : instances(service)) {
             records.replaced(last);
             space.remove(last);
             records.removed(last, false);
@@ -359,7 +359,7 @@ public final class StoredLists {
                 ServiceRules next = change.deleted() ? ServiceRules.NONE : reader.decodeRules(name.service(), pair);
                 setRules(name.service(), next, update);
             } else {
-                Instance instance = change.deleted() ? null : reader.decode(pair);
+                ServiceInstance instance = change.deleted() ? null : reader.decode(pair);
                 if (name.isLegal()) {
                     lastWrites.merge(name.service(), pair.modRevision(), Math::max);
                     apply(change, name, instance == null ? null : space.share(instance), update);
@@ -371,11 +371,11 @@ public final class StoredLists {
 
     /** The services that one update changes, with a copy of their instances. */
     private final class Update {
-        private final Map<String, SortedMap<String, Instance>> touched = new HashMap<>();
+        private final Map<String, SortedMap<String, ServiceInstance>> touched = new HashMap<>();
 
-        SortedMap<String, Instance> instancesOf(String service) {
+        SortedMap<String, ServiceInstance> instancesOf(String service) {
             return touched.computeIfAbsent(service, first -> {
-                SortedMap<String, Instance> byId = new TreeMap<>();
+                SortedMap<String, ServiceInstance> byId = new TreeMap<>();
                 instances(service).forEach(instance -> byId.put(instance.id(), instance));
                 return byId;
             });
@@ -390,7 +390,7 @@ public final class StoredLists {
         }
     }
 
-    private void put(String service, SortedMap<String, Instance> instances) {
+    private void put(String service, SortedMap<String, ServiceInstance> instances) {
         if (holdsAll && instances.isEmpty()) {
             byService.remove(service);
         } else {
@@ -408,9 +408,9 @@ public final class StoredLists {
     }
 
     /** @param instance null for a deletion or an invalid record */
-    private void apply(Change change, InstanceName name, @Nullable Instance instance, Update update) {
+    private void apply(Change change, InstanceName name, @Nullable ServiceInstance instance, Update update) {
         Pair pair = change.pair();
-        Instance last = unregister(update.instancesOf(name.service()), name.id());
+        ServiceInstance last = unregister(update.instancesOf(name.service()), name.id());
         if (last == null && (change.deleted() || pair.createRevision() != pair.modRevision())) {
             space.missingRecordEnded(name.service());
         }
@@ -421,8 +421,8 @@ public final class StoredLists {
         }
     }
 
-    private @Nullable Instance unregister(SortedMap<String, Instance> instances, String id) {
-        Instance last = instances.remove(id);
+    private @Nullable ServiceInstance unregister(SortedMap<String, ServiceInstance> instances, String id) {
+        ServiceInstance last = instances.remove(id);
         if (last != null) {
             records.replaced(last);
             space.remove(last);
@@ -430,7 +430,7 @@ public final class StoredLists {
         return last;
     }
 
-    private void register(Instance instance, boolean canExpire, Update update) {
+    private void register(ServiceInstance instance, boolean canExpire, Update update) {
         records.written(instance, canExpire);
         if (records.keptBytes() > 0) {
             reclaim(instance.service(), space.sizeOf(instance));

@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Comparator;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -38,7 +38,7 @@ final class TableSpace {
     /** Free memory after the last omission. */
     private long insufficientBytes;
 
-    private record Large(long bytes, Instance instance) {}
+    private record Large(long bytes, ServiceInstance instance) {}
 
     long bytes() {
         return ownBytes + texts.bytes();
@@ -57,16 +57,16 @@ final class TableSpace {
     }
 
     /** Returns an equal instance that shares its texts with those in the table. Large ones share none. */
-    Instance share(Instance instance) {
+    ServiceInstance share(ServiceInstance instance) {
         return isLarge(instance.heapBytes()) ? instance : texts.share(instance);
     }
 
     /** Returns the memory that an instance would add. */
-    long sizeOf(Instance instance) {
+    long sizeOf(ServiceInstance instance) {
         return sizeOf(instance, instance.heapBytes());
     }
 
-    private long sizeOf(Instance instance, long heapBytes) {
+    private long sizeOf(ServiceInstance instance, long heapBytes) {
         return isLarge(heapBytes) ? heapBytes : Footprint.ofSharing(instance) + texts.missingBytes(instance);
     }
 
@@ -86,15 +86,15 @@ final class TableSpace {
      * @param displaced receives the instances that are left out instead
      */
     boolean add(
-            Instance instance,
+            ServiceInstance instance,
             long limit,
-            Function<String, SortedMap<String, Instance>> held,
-            Consumer<Instance> displaced) {
+            Function<String, SortedMap<String, ServiceInstance>> held,
+            Consumer<ServiceInstance> displaced) {
         // Measuring reads all texts, and a large instance can displace thousands of others.
         long heapBytes = instance.heapBytes();
         long size = limit - bytes() > AMPLE_BYTES ? heapBytes : sizeOf(instance, heapBytes);
         while (bytes() + size > limit) {
-            Instance other = givingWayTo(instance, heapBytes, held);
+            ServiceInstance other = givingWayTo(instance, heapBytes, held);
             if (other == null) {
                 omit(instance, limit - bytes());
                 return false;
@@ -117,17 +117,17 @@ final class TableSpace {
         return true;
     }
 
-    private @Nullable Instance givingWayTo(
-            Instance instance, long heapBytes, Function<String, SortedMap<String, Instance>> held) {
+    private @Nullable ServiceInstance givingWayTo(
+            ServiceInstance instance, long heapBytes, Function<String, SortedMap<String, ServiceInstance>> held) {
         String service = shares.givingWayTo(instance.service(), heapBytes);
         if (service != null) {
-            SortedMap<String, Instance> instances = held.apply(service);
+            SortedMap<String, ServiceInstance> instances = held.apply(service);
             return instances.get(instances.lastKey());
         }
         if (isLarge(heapBytes) || large.isEmpty()) {
             return null;
         }
-        Instance other = large.last().instance();
+        ServiceInstance other = large.last().instance();
         return shares.largest() == null || isLargest(other.service()) ? other : null;
     }
 
@@ -137,7 +137,7 @@ final class TableSpace {
         return largest != null && largest.includes(service);
     }
 
-    void remove(Instance instance) {
+    void remove(ServiceInstance instance) {
         long size = instance.heapBytes();
         shares.add(instance.service(), -size);
         if (!isLarge(size)) {
@@ -152,7 +152,7 @@ final class TableSpace {
     }
 
     /** @param freeBytes free memory with which a new list would leave it out again */
-    void omit(Instance instance, long freeBytes) {
+    void omit(ServiceInstance instance, long freeBytes) {
         omissions = omissions.with(instance.service(), 1, maxNamed);
         omittedBytes += sizeOf(instance);
         insufficientBytes = freeBytes;

@@ -21,11 +21,11 @@ import dev.rollcall.registry.core.register.RequestFailedException;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -67,7 +67,7 @@ class ExternalServicesTest {
                 "");
     }
 
-    private Future<Instance> register(Agent at, ExternalService service) {
+    private Future<ServiceInstance> register(Agent at, ExternalService service) {
         return at.call(
                 agent -> agent.external.register(service.service(), service.id(), earlier -> service, cluster.writer));
     }
@@ -201,7 +201,7 @@ class ExternalServicesTest {
         probesFind(Outcome.PASS);
         checker.pause();
         InstanceOverride drain = InstanceOverride.drain(new InstanceOverride.Origin("", "", "", cluster.now(), null));
-        Future<Instance> request =
+        Future<ServiceInstance> request =
                 other.requests.override("db", "d1", new OverrideChange(drain, Set.of(), "", ""), cluster.writer);
         cluster.advance(ofSeconds(1));
         register(other, tagged("db", "d1", 1));

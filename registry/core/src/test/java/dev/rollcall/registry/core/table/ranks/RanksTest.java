@@ -7,8 +7,8 @@ import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.model.Doubt;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Split;
@@ -106,7 +106,7 @@ class RanksTest {
 
     private static List<String> endpoints(CorrectedList list) {
         return list.rules().endpointsOf(list.instances()).stream()
-                .map(Instance::id)
+                .map(ServiceInstance::id)
                 .toList();
     }
 
@@ -118,12 +118,12 @@ class RanksTest {
                 rules);
     }
 
-    private static Instance instance(List<String> words, String site) {
+    private static ServiceInstance instance(List<String> words, String site) {
         boolean open = words.contains("open");
         Status status = named(Status.values(), words, open ? Status.CRITICAL : Status.PASSING);
         Doubt.Reach reach = named(Doubt.Reach.values(), words, Doubt.Reach.UNKNOWN);
         Doubt.Reason probed = reach == Doubt.Reach.UNKNOWN ? Doubt.Reason.NONE : Doubt.Reason.NO_STORE;
-        Instance instance = Records.instance("web", words.get(0), status).toBuilder()
+        ServiceInstance instance = Records.instance("web", words.get(0), status).toBuilder()
                 .tags(words.contains("canary") ? List.of("canary") : List.of())
                 .details(InstanceDetails.NONE
                         .withDoubt(new Doubt(words.contains("lost") ? Doubt.Reason.LINK_LOST : probed, reach))

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,10 +19,10 @@ class SharedPartsTest {
         for (int i = 0; i <= SharedParts.MIN_INSTANCES; i++) {
             table.add(table.share(instance("filler-" + i)));
         }
-        Instance held = table.share(instance("held", "a", "b"));
+        ServiceInstance held = table.share(instance("held", "a", "b"));
         table.add(held);
 
-        Instance same = table.share(instance("same", "a", "b"));
+        ServiceInstance same = table.share(instance("same", "a", "b"));
         assertEquals(instance("same", "a", "b"), same);
         assertSame(held.agent(), same.agent());
         assertSame(held.tags(), same.tags());
@@ -35,10 +35,10 @@ class SharedPartsTest {
         assertNotSame(held.meta(), table.share(instance("later", "a", "b")).meta());
     }
 
-    private static Instance instance(String id, String... keys) {
+    private static ServiceInstance instance(String id, String... keys) {
         Map<String, String> meta = new LinkedHashMap<>();
         List.of(keys).forEach(key -> meta.put(key, "value"));
-        return Instance.builder("web", id, new AgentIdentity("host", 1))
+        return ServiceInstance.builder("web", id, new AgentIdentity("host", 1))
                 .address("10.0.0.1", 80)
                 .tags(List.of(keys))
                 .meta(meta)

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.adapters.consul.http;
 
 import dev.rollcall.agent.adapters.consul.http.request.ConsulPorts;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -45,7 +45,7 @@ record Attributes(JsonObject json) {
     }
 
     /** Returns the named ports as they were given, with the types that clients expect. */
-    JsonArray ports(Instance instance) {
+    JsonArray ports(ServiceInstance instance) {
         JsonArray ports = new JsonArray();
         if (json.getValue(PORTS) instanceof JsonArray stored) {
             for (Object element : stored) {
@@ -61,7 +61,7 @@ record Attributes(JsonObject json) {
     }
 
     /** Returns the tags as they were given, unless an override has replaced them. */
-    List<String> tags(Instance instance) {
+    List<String> tags(ServiceInstance instance) {
         if (!(json.getValue(TAGS) instanceof JsonArray stored)) {
             return instance.tags();
         }

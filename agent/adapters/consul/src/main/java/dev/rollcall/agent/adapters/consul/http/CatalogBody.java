@@ -5,10 +5,10 @@ import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
 import dev.rollcall.registry.core.agents.ExternalNode;
 import dev.rollcall.registry.core.register.ExternalService;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -212,7 +212,7 @@ record CatalogBody(
     }
 
     /** Whether the request names this instance of an agent, which lets the catalog set its tags. */
-    boolean overridesTagsOf(Instance one) {
+    boolean overridesTagsOf(ServiceInstance one) {
         return !one.details().external()
                 && one.agent().id().equalsIgnoreCase(node.name())
                 && one.registeredId().equalsIgnoreCase(serviceId)

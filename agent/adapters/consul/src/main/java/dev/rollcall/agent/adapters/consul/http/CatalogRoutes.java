@@ -19,7 +19,7 @@ import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Footprint;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
@@ -110,7 +110,7 @@ record CatalogRoutes(
         boolean missing = withServers
                 && all.services().stream().noneMatch(view -> view.name().equals(Nodes.SERVICE));
         Map<String, SortedSet<String>> servers = missing ? Map.of(Nodes.SERVICE, new TreeSet<>()) : Map.of();
-        Stream<List<Instance>> services =
+        Stream<List<ServiceInstance>> services =
                 all.services().stream().map(view -> view.routed().instances());
         return Stream.concat(Stream.of(servers), services.map(ServiceTags::of))
                 .flatMap(names -> names.entrySet().stream());
@@ -132,8 +132,8 @@ record CatalogRoutes(
 
     /** Returns the tags of the services of these instances, in the order of the services. */
     private static Stream<Map.Entry<String, SortedSet<String>>> tags(Stream<ServiceEntry> entries) {
-        Map<String, List<Instance>> byService = entries.map(ServiceEntry::instance)
-                .collect(Collectors.groupingBy(Instance::service, LinkedHashMap::new, Collectors.toList()));
+        Map<String, List<ServiceInstance>> byService = entries.map(ServiceEntry::instance)
+                .collect(Collectors.groupingBy(ServiceInstance::service, LinkedHashMap::new, Collectors.toList()));
         return byService.values().stream().flatMap(instances -> ServiceTags.of(instances).entrySet().stream());
     }
 
@@ -204,7 +204,7 @@ record CatalogRoutes(
             BiFunction<ServiceView, Supplier<Stream<ServiceEntry>>, Stream<T>> content,
             BiFunction<ServiceView, Supplier<Stream<T>>, Stream<T>> split) {
         if (isOfServers(context)) {
-            Predicate<Instance> named = instance -> instance.service().equals(Nodes.SERVICE);
+            Predicate<ServiceInstance> named = instance -> instance.service().equals(Nodes.SERVICE);
             TableQueries.read(
                     context,
                     ReadScope.of(ApiRequest.of(context)).require(Nodes.SERVICE).map(true),
@@ -261,9 +261,10 @@ record CatalogRoutes(
         String near = context.request().getParam("near", "");
         String node = near.equals("_agent") ? agent.name() : near;
         return view.instances().stream()
-                .sorted(Comparator.comparing((Instance one) -> !one.agent().id().equalsIgnoreCase(node))
+                .sorted(Comparator.comparing(
+                                (ServiceInstance one) -> !one.agent().id().equalsIgnoreCase(node))
                         .thenComparing(one -> one.agent().id(), String.CASE_INSENSITIVE_ORDER)
-                        .thenComparing(Instance::registeredId, String.CASE_INSENSITIVE_ORDER))
+                        .thenComparing(ServiceInstance::registeredId, String.CASE_INSENSITIVE_ORDER))
                 .map(ServiceEntry.in(view, agent.datacenter(), view.index()));
     }
 

@@ -6,7 +6,7 @@ import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.agents.Nodes.Agent;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Collections;
 import java.util.Iterator;
@@ -74,21 +74,22 @@ record CatalogView(
 
         return services.services().stream()
                 .map(view -> failsOver ? view.routed() : view)
-                .filter(view ->
-                        view.instances().stream().filter(Instance::isEndpoint).count()
-                                > view.endpoints().size())
+                .filter(view -> view.instances().stream()
+                                .filter(ServiceInstance::isEndpoint)
+                                .count()
+                        > view.endpoints().size())
                 .flatMap(view -> SplitEntries.of(
                         view, () -> view.instances().stream().map(ServiceEntry.in(view, datacenter, view.index()))))
                 .filter(ServiceEntry::withheld);
     }
 
     /** Selects among the instances of this site, because a node of another one can have the same name. */
-    Stream<ServiceEntry> entries(Predicate<Instance> wanted) {
+    Stream<ServiceEntry> entries(Predicate<ServiceInstance> wanted) {
         return entries(UnaryOperator.identity(), wanted);
     }
 
     /** Creates each entry when it is needed. {@link Stream#flatMap} would create all entries of a service at once. */
-    private Stream<ServiceEntry> entries(UnaryOperator<ServiceView> list, Predicate<Instance> wanted) {
+    private Stream<ServiceEntry> entries(UnaryOperator<ServiceView> list, Predicate<ServiceInstance> wanted) {
         Iterator<ServiceView> views = services.services().iterator();
         var entries = new Spliterators.AbstractSpliterator<ServiceEntry>(Long.MAX_VALUE, 0) {
             private Iterator<ServiceEntry> service = serverEntries()
@@ -137,7 +138,7 @@ record CatalogView(
     /** Adds the nodes that only instances name. */
     void addOtherNodes(List<ServiceView> some, SortedMap<String, Node> nodes) {
         for (ServiceView view : some) {
-            for (Instance instance : view.instances()) {
+            for (ServiceInstance instance : view.instances()) {
                 String name = instance.agent().id();
                 Node known = nodes.get(name);
                 boolean ofAgent = !instance.details().external();

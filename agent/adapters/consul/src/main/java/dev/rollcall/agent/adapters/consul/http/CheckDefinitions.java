@@ -11,7 +11,7 @@ import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
@@ -71,7 +71,7 @@ record CheckDefinitions(ExternalServices external, Lookup table, Gate gate, Sema
         return view.instances().stream().anyMatch(CheckDefinitions::isProbed);
     }
 
-    private static boolean isProbed(Instance one) {
+    private static boolean isProbed(ServiceInstance one) {
         return one.details().external()
                 && one.site().isEmpty()
                 && one.details().checks().stream().anyMatch(check -> !"ttl".equals(check.type()));

@@ -15,11 +15,11 @@ import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Delete;
 import dev.rollcall.registry.core.table.Lookup;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Instant;
@@ -42,7 +42,7 @@ record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup ta
             respond(context, external.register(permit, body, dryRun));
             return;
         }
-        Future<Optional<Instance>> ofAgent = permit.require(List.of(service.name()))
+        Future<Optional<ServiceInstance>> ofAgent = permit.require(List.of(service.name()))
                 .compose(owner -> table.inspect(service.name())
                         .map(found -> found.view().instances())
                         .otherwise(List.of()))
@@ -58,14 +58,15 @@ record ExternalRoutes(ExternalRegistrar external, Registrar registrar, Lookup ta
     }
 
     /** Ends the tags that the catalog has set for an instance. Those of an operator stay. */
-    static Future<Instance> resetTags(Registrar registrar, Permit permit, Instance instance) {
+    static Future<ServiceInstance> resetTags(Registrar registrar, Permit permit, ServiceInstance instance) {
         InstanceOverride.Origin origin = instance.details().override().parts().get(Part.TAGS);
         return origin != null && origin.reason().equals(TAGS_REASON)
                 ? setTags(registrar, permit, instance, InstanceOverride.NONE)
                 : Future.succeededFuture(instance);
     }
 
-    private static Future<Instance> setTags(Registrar registrar, Permit permit, Instance one, InstanceOverride tags) {
+    private static Future<ServiceInstance> setTags(
+            Registrar registrar, Permit permit, ServiceInstance one, InstanceOverride tags) {
         OverrideChange change = new OverrideChange(tags, Set.of(Part.TAGS), "", permit.userOrAgent());
         return registrar.override(permit, one.service(), one.id(), change, false);
     }

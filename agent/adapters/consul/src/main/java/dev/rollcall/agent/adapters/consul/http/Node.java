@@ -2,9 +2,9 @@ package dev.rollcall.agent.adapters.consul.http;
 
 import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.agents.Nodes.Agent;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.process.Version;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonObject;
@@ -29,7 +29,7 @@ record Node(String name, String address, String datacenter, long index, NodeStat
     }
 
     /** Returns the node as the record of one of its instances describes it. */
-    static Node of(Instance instance, String datacenter, long index) {
+    static Node of(ServiceInstance instance, String datacenter, long index) {
         InstanceDetails details = instance.details();
         // Stored form: the record of an instance may lack the address of its agent.
         String address = details.agentAddress().isEmpty() ? instance.address() : details.agentAddress();

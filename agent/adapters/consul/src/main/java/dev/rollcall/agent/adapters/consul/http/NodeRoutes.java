@@ -11,7 +11,7 @@ import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import io.vertx.core.json.Json;
 import io.vertx.ext.web.RoutingContext;
@@ -152,7 +152,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         });
     }
 
-    private static Predicate<Instance> isOn(String node) {
+    private static Predicate<ServiceInstance> isOn(String node) {
         return instance -> instance.agent().id().equalsIgnoreCase(node);
     }
 
@@ -167,7 +167,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
                     .map(host -> Node.of(host, view.datacenter()))
                     .filter(node -> node.isNamed(nameOrId))
                     .findFirst();
-            Predicate<Instance> wanted = listed.isPresent() || nameOrId.length() != Node.ID_LENGTH
+            Predicate<ServiceInstance> wanted = listed.isPresent() || nameOrId.length() != Node.ID_LENGTH
                     ? isOn(listed.map(Node::name).orElse(nameOrId))
                     : instance -> Node.of(instance, view.datacenter(), 0).isNamed(nameOrId);
             TableQueries.read(context, inMemory(context, view, wanted), some -> {
@@ -177,13 +177,13 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         });
     }
 
-    private Future<CatalogView> inMemory(RoutingContext context, CatalogView view, Predicate<Instance> wanted) {
+    private Future<CatalogView> inMemory(RoutingContext context, CatalogView view, Predicate<ServiceInstance> wanted) {
         if (!view.services().paged()) {
             return Future.succeededFuture(view);
         }
         List<ServiceView> found = new ArrayList<>();
         AtomicLong bytes = new AtomicLong();
-        Consumer<Instance> keep = instance -> {
+        Consumer<ServiceInstance> keep = instance -> {
             catalog.scans().requireRoom(bytes.addAndGet(instance.heapBytes()));
             found.add(ServiceView.of(instance.service(), view.services().index(), List.of(instance)));
         };

@@ -3,9 +3,9 @@ package dev.rollcall.agent.adapters.consul.http;
 import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
@@ -26,7 +26,7 @@ import java.util.function.Function;
  * @param withheld whether it is healthy, but a split or a failed probe gives it no traffic
  */
 record ServiceEntry(
-        Instance instance,
+        ServiceInstance instance,
         Attributes attributes,
         Node node,
         long index,
@@ -35,7 +35,7 @@ record ServiceEntry(
 
     private static final Attributes SERVER = new Attributes(new JsonObject());
 
-    static ServiceEntry of(Instance instance, String datacenter, long index) {
+    static ServiceEntry of(ServiceInstance instance, String datacenter, long index) {
         Attributes attributes = Attributes.of(instance.details().attributes());
         return new ServiceEntry(instance, attributes, Node.of(instance, datacenter, index), index, Map.of(), false);
     }
@@ -44,7 +44,7 @@ record ServiceEntry(
      * Returns the converter of the instances of a list. Clients tell entries apart by node and id, so a node whose name is also that
      * of an earlier site gets its own site appended.
      */
-    static Function<Instance, ServiceEntry> in(ServiceView list, String datacenter, long index) {
+    static Function<ServiceInstance, ServiceEntry> in(ServiceView list, String datacenter, long index) {
         Map<String, String> siteOfNode = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         if (list.instances().stream().anyMatch(one -> !one.site().isEmpty())) {
             list.instances()
@@ -62,7 +62,7 @@ record ServiceEntry(
 
     /** Returns the entry of an agent that holds the store, in the service {@code consul}. */
     static ServiceEntry ofServer(Nodes.Server server, Node node) {
-        Instance member = server.instance();
+        ServiceInstance member = server.instance();
         ServiceAttributes named = ServiceAttributes.NONE.withNames("", Nodes.SERVICE);
         InstanceDetails details = member.details().withAttributes(named.withAddressInherited(true));
         return new ServiceEntry(member.withDetails(details), SERVER, node, node.index(), Map.of(), false);
@@ -76,7 +76,7 @@ record ServiceEntry(
     ServiceEntry withShare(int weight) {
         InstanceDetails details = instance.details();
         ServiceAttributes weighted = details.attributes().withWeights(new StatusWeights(weight, weight));
-        Instance shown = instance.withDetails(details.withAttributes(weighted));
+        ServiceInstance shown = instance.withDetails(details.withAttributes(weighted));
         return new ServiceEntry(shown, attributes, node, index, definitions, weight == 0);
     }
 
@@ -192,7 +192,7 @@ record ServiceEntry(
             addresses.put("lan" + family, own).put("wan" + family, own);
         }
         if (!details.attributes().wanAddress().isEmpty()) {
-            Instance remote = SiteCopy.atWanAddress(instance);
+            ServiceInstance remote = SiteCopy.atWanAddress(instance);
             addresses.put("wan", JsonObject.of("Address", remote.address(), "Port", remote.port()));
         }
         for (String tag : stored.fieldNames()) {

@@ -18,7 +18,7 @@ import dev.rollcall.registry.core.register.LocalInstances;
 import dev.rollcall.registry.core.register.LocalNode;
 import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.core.table.Lookup;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.Json;
@@ -122,7 +122,7 @@ record ServiceRoutes(LocalInstances instances, LocalNode node, TableQueries quer
                 send(context, service);
                 return;
             }
-            Instance instance = service.entry().instance();
+            ServiceInstance instance = service.entry().instance();
             Supplier<Future<Boolean>> unchanged = () -> instances
                     .find(instance.service(), instance.id())
                     .map(found -> found.isPresent() && known.equals(hash(Local.of(found.get(), agent.datacenter()))));

@@ -2,7 +2,7 @@ package dev.rollcall.agent.adapters.consul.http;
 
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.Json;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
@@ -32,9 +32,9 @@ final class ServiceTags {
     private record Service(WeakReference<ServiceView> view, long fingerprint) {}
 
     /** Returns the names and tags of a service. Its instances can have names that differ in case. */
-    static SortedMap<String, SortedSet<String>> of(List<Instance> instances) {
+    static SortedMap<String, SortedSet<String>> of(List<ServiceInstance> instances) {
         SortedMap<String, SortedSet<String>> tags = new TreeMap<>();
-        for (Instance instance : instances) {
+        for (ServiceInstance instance : instances) {
             tags.computeIfAbsent(instance.registeredName(), ignored -> new TreeSet<>())
                     .addAll(Attributes.of(instance.details().attributes()).tags(instance));
         }

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.consul.http;
 
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SmallWeights;
 import dev.rollcall.registry.model.WarmUp;
 import java.util.Arrays;
@@ -26,14 +26,15 @@ final class SplitEntries {
                         .allMatch(one -> one.details().doubt().isConfirmed())) {
             return selected.get();
         }
-        List<Instance> endpoints = view.rules()
+        List<ServiceInstance> endpoints = view.rules()
                 .endpointsOf(selected.get().map(ServiceEntry::instance).toList());
         List<String> parts =
                 endpoints.stream().map(view.rules().split()::partOf).toList();
         // Consul's units are too coarse for the shares of a split and for the steps of a warm-up.
         boolean divided =
                 parts.stream().distinct().count() > 1 || endpoints.stream().anyMatch(WarmUp::reduces);
-        int[] shares = endpoints.stream().mapToInt(Instance::effectiveWeight).toArray();
+        int[] shares =
+                endpoints.stream().mapToInt(ServiceInstance::effectiveWeight).toArray();
         int[] shown = divided ? scaled(shares, parts) : shares;
         Map<String, Integer> weights = new HashMap<>();
         for (int at = 0; at < shown.length; at++) {

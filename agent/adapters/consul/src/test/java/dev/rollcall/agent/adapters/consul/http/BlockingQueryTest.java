@@ -9,7 +9,7 @@ import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
 import dev.rollcall.agent.transport.http.Http2RequestCount;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpMethod;
@@ -153,10 +153,10 @@ class BlockingQueryTest {
     void followsSuspectsWhichChangeWithoutAWrite() throws IOException {
         agent.put("payments", "p1", Status.PASSING);
         try (ServerSocket service = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Map<Instance, Long> lost = new HashMap<>();
+            Map<ServiceInstance, Long> lost = new HashMap<>();
             for (String id : List.of("o1", "o2", "o3")) {
                 lost.put(
-                        Instance.builder("orders", id, new AgentIdentity("n2", 1))
+                        ServiceInstance.builder("orders", id, new AgentIdentity("n2", 1))
                                 .address("127.0.0.1", service.getLocalPort())
                                 .build(),
                         0L);

@@ -33,9 +33,9 @@ import dev.rollcall.registry.core.table.OnDemand;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
@@ -193,8 +193,9 @@ final class ConsulFixture implements AutoCloseable {
         Await.value(registry.table().status().ready());
     }
 
-    static Instance instance(String service, String id, Status status, List<String> tags, Map<String, String> meta) {
-        return Instance.builder(service, id, new AgentIdentity("n2", 1))
+    static ServiceInstance instance(
+            String service, String id, Status status, List<String> tags, Map<String, String> meta) {
+        return ServiceInstance.builder(service, id, new AgentIdentity("n2", 1))
                 .address("10.0.0.7", 8080)
                 .status(status)
                 .tags(tags)
@@ -208,7 +209,7 @@ final class ConsulFixture implements AutoCloseable {
         put(instance(service, id, status, List.of(tags), Map.of("version", "2")));
     }
 
-    void put(Instance instance) {
+    void put(ServiceInstance instance) {
         String key = InstanceRecord.instanceKey(instance.service(), instance.id());
         String value = InstanceRecord.encode(instance).encode();
         write(new Put(key, value, 0));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
@@ -77,7 +77,7 @@ class SplitEntriesTest {
 
     @Test
     void weightsShowAWarmUpAndASplitKeepsItsShares() {
-        Instance cold = Records.instance("web", "n", "10.0.0.9", Status.PASSING);
+        ServiceInstance cold = Records.instance("web", "n", "10.0.0.9", Status.PASSING);
         agent.put(Records.warmingUp(cold, 1));
         assertEquals("n=25 b1=250 b2=250 g=250", weights(agent.get(WEB + "?passing")));
         assertEquals("n=12 b1=120 b2=120 g=252", split(50));

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.client.balance.TrafficShares;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Arrays;
 import java.util.IntSummaryStatistics;
 import java.util.List;
@@ -35,16 +35,16 @@ public record DnsBalance(boolean weighted, String zone) {
     }
 
     /** Returns the share of each endpoint, relative to the others; 0 for those that get no traffic from this zone. */
-    long[] shares(List<Instance> endpoints) {
+    long[] shares(List<ServiceInstance> endpoints) {
         return TrafficShares.of(
                 zone,
-                endpoints.stream().map(Instance::zone).toList(),
-                endpoints.stream().mapToLong(Instance::effectiveWeight).toArray(),
+                endpoints.stream().map(ServiceInstance::zone).toList(),
+                endpoints.stream().mapToLong(ServiceInstance::effectiveWeight).toArray(),
                 i -> !endpoints.get(i).site().isEmpty());
     }
 
     /** Returns shares as weights of SRV records, which have 16 bits. Without spill-over they are the endpoints' own. */
-    static int[] srvWeights(List<Instance> endpoints, long[] shares) {
+    static int[] srvWeights(List<ServiceInstance> endpoints, long[] shares) {
         double unit = Double.MAX_VALUE;
         for (int i = 0; i < shares.length; i++) {
             if (shares[i] > 0) {

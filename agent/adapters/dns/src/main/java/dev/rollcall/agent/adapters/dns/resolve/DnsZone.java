@@ -1,6 +1,6 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
@@ -114,14 +114,15 @@ public final class DnsZone {
 
     private @Nullable DnsAnswer answerReverse(Question question) {
         String address = ReverseNames.address(question.name());
-        List<Instance> instances = address == null ? List.of() : question.data().at(address);
+        List<ServiceInstance> instances =
+                address == null ? List.of() : question.data().at(address);
         if (instances.isEmpty()) {
             return null;
         }
-        List<Instance> named = question.type().equals(DnsRecordType.PTR) ? instances : List.of();
+        List<ServiceInstance> named = question.type().equals(DnsRecordType.PTR) ? instances : List.of();
         Map<String, @Nullable ServiceNames> known = new HashMap<>();
         named.stream()
-                .map(Instance::service)
+                .map(ServiceInstance::service)
                 .distinct()
                 .limit(MAX_REVERSE_LOOKUPS)
                 .forEach(name -> known.put(name, services.get(question.data(), name)));
@@ -187,7 +188,7 @@ public final class DnsZone {
         if (kind == 0) {
             return noEndpoints;
         }
-        List<Instance> found = NodeNames.find(question.data(), labels, kind);
+        List<ServiceInstance> found = NodeNames.find(question.data(), labels, kind);
         if (found.isEmpty()) {
             return null;
         }

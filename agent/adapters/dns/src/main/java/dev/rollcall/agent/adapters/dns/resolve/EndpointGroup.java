@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.client.balance.TrafficShares;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.WarmUp;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -35,7 +35,7 @@ final class EndpointGroup {
     /** Memory of an endpoint in a weighted order, with its weight for SRV records. */
     private static final int SHARE_BYTES = 80;
 
-    private final List<Instance> endpoints;
+    private final List<ServiceInstance> endpoints;
     private final Service service;
     private final DnsBalance balance;
     private final LongConsumer onCached;
@@ -50,7 +50,7 @@ final class EndpointGroup {
     }
 
     /** Creates a group for one query. */
-    EndpointGroup(List<Instance> endpoints, String serviceSuffix) {
+    EndpointGroup(List<ServiceInstance> endpoints, String serviceSuffix) {
         this(endpoints, Service.PLAIN, serviceSuffix, DnsBalance.ROUND_ROBIN, bytes -> {});
     }
 
@@ -59,7 +59,7 @@ final class EndpointGroup {
      * @param onCached receives the memory of the records that the group keeps
      */
     EndpointGroup(
-            List<Instance> endpoints,
+            List<ServiceInstance> endpoints,
             Service service,
             String serviceSuffix,
             DnsBalance balance,
@@ -126,10 +126,10 @@ final class EndpointGroup {
 
     private RecordSet make(DnsRecordType type, int ttlSeconds) {
         if (type.equals(DnsRecordType.SRV)) {
-            ToIntFunction<Instance> weight = srvWeights();
+            ToIntFunction<ServiceInstance> weight = srvWeights();
             return distinct(instance -> service(instance, weight.applyAsInt(instance), ttlSeconds), DnsRecord::data);
         }
-        Function<Instance, @Nullable DnsRecord> addressOf = instance -> {
+        Function<ServiceInstance, @Nullable DnsRecord> addressOf = instance -> {
             DnsRecord address = DnsRecord.address(serviceSuffix, ttlSeconds, instance.address());
             return address != null && address.type().equals(type) ? address : null;
         };
@@ -137,12 +137,12 @@ final class EndpointGroup {
     }
 
     /** Clients of SRV records select by the weights in them, so these have to express the spill-over. */
-    private ToIntFunction<Instance> srvWeights() {
+    private ToIntFunction<ServiceInstance> srvWeights() {
         boolean warmsUp = endpoints.stream().anyMatch(WarmUp::reduces);
         if (balance.zone().isEmpty() && service.split().isEmpty() && !warmsUp) {
-            return Instance::effectiveWeight;
+            return ServiceInstance::effectiveWeight;
         }
-        List<Instance> listed = having(instance -> service(instance, 0, 0));
+        List<ServiceInstance> listed = having(instance -> service(instance, 0, 0));
         int[] weights = DnsBalance.srvWeights(listed, balance.shares(listed));
         if (warmsUp || listed.stream().map(service.split()::partOf).distinct().count() > 1) {
             weights = DnsBalance.forCoarseClients(weights);
@@ -154,18 +154,19 @@ final class EndpointGroup {
         return instance -> byId.getOrDefault(instance.id(), 0);
     }
 
-    private List<Instance> having(Function<Instance, @Nullable DnsRecord> recordOf) {
+    private List<ServiceInstance> having(Function<ServiceInstance, @Nullable DnsRecord> recordOf) {
         return endpoints.stream().filter(one -> recordOf.apply(one) != null).toList();
     }
 
     /** Instances on the same host have the same address, and a record must not appear twice in a response. */
-    private RecordSet distinct(Function<Instance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
+    private RecordSet distinct(
+            Function<ServiceInstance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
         if (balance.weighted()) {
             return weighted(recordOf, key);
         }
         Set<String> keys = new HashSet<>();
-        List<Instance> owners = new ArrayList<>();
-        for (Instance instance : endpoints) {
+        List<ServiceInstance> owners = new ArrayList<>();
+        for (ServiceInstance instance : endpoints) {
             DnsRecord dnsRecord = recordOf.apply(instance);
             if (dnsRecord != null && keys.add(key.apply(dnsRecord))) {
                 owners.add(instance);
@@ -178,15 +179,16 @@ final class EndpointGroup {
      * Gives a record the shares of all its instances. Only endpoints with a record of the type count: those with IPv6
      * addresses are no capacity for a client that asks for IPv4.
      */
-    private RecordSet weighted(Function<Instance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
-        List<Instance> listed = having(recordOf);
+    private RecordSet weighted(
+            Function<ServiceInstance, @Nullable DnsRecord> recordOf, Function<DnsRecord, String> key) {
+        List<ServiceInstance> listed = having(recordOf);
         long[] shares = balance.shares(listed);
         Map<String, Integer> positions = new HashMap<>();
-        List<Instance> owners = new ArrayList<>();
+        List<ServiceInstance> owners = new ArrayList<>();
         long[] sums = new long[shares.length];
         for (int i = 0; i < shares.length; i++) {
             if (shares[i] > 0) {
-                Instance instance = listed.get(i);
+                ServiceInstance instance = listed.get(i);
                 String data = key.apply(Objects.requireNonNull(recordOf.apply(instance)));
                 int position = positions.computeIfAbsent(data, missing -> owners.size());
                 if (position == owners.size()) {
@@ -201,7 +203,8 @@ final class EndpointGroup {
                 : new RecordSet(recordsOf(owners, recordOf), TrafficShares.rotation(sums));
     }
 
-    private List<DnsRecord> recordsOf(List<Instance> owners, Function<Instance, @Nullable DnsRecord> recordOf) {
+    private List<DnsRecord> recordsOf(
+            List<ServiceInstance> owners, Function<ServiceInstance, @Nullable DnsRecord> recordOf) {
         List<DnsRecord> records = onDemand(owners, instance -> Objects.requireNonNull(recordOf.apply(instance)));
         boolean keep = owners.size() <= MAX_CACHED_RECORDS;
         onCached.accept((long) owners.size() * (keep ? RECORD_BYTES : Integer.BYTES));
@@ -209,7 +212,7 @@ final class EndpointGroup {
     }
 
     /** Returns a list that creates the record of an instance whenever it is read. */
-    static List<DnsRecord> onDemand(List<Instance> instances, Function<Instance, DnsRecord> recordOf) {
+    static List<DnsRecord> onDemand(List<ServiceInstance> instances, Function<ServiceInstance, DnsRecord> recordOf) {
         return new AbstractList<>() {
             @Override
             public DnsRecord get(int index) {
@@ -228,13 +231,13 @@ final class EndpointGroup {
         if (endpoints.stream().anyMatch(instance -> DnsRecord.addressBytes(instance.address()) != null)) {
             return RecordSet.EMPTY;
         }
-        Function<Instance, @Nullable DnsRecord> aliasOf = instance -> DnsRecord.isDomainName(instance.address())
+        Function<ServiceInstance, @Nullable DnsRecord> aliasOf = instance -> DnsRecord.isDomainName(instance.address())
                 ? DnsRecord.name(serviceSuffix, DnsRecordType.CNAME, ttlSeconds, withFinalDot(instance.address()))
                 : null;
         return distinct(aliasOf, alias -> DnsQuery.normalizedName(alias.data()));
     }
 
-    private @Nullable DnsRecord service(Instance instance, int weight, int ttlSeconds) {
+    private @Nullable DnsRecord service(ServiceInstance instance, int weight, int ttlSeconds) {
         byte[] ip = DnsRecord.addressBytes(instance.address());
         if (ip == null && !DnsRecord.isDomainName(instance.address())) {
             return null;
@@ -248,7 +251,7 @@ final class EndpointGroup {
      * Returns a name that contains the address, because clients still resolve a target after its instance has left the list.
      * It also names the instance, because HAProxy gives each additional record to only one server with that target.
      */
-    private String srvTarget(Instance instance, byte[] ip) {
+    private String srvTarget(ServiceInstance instance, byte[] ip) {
         String host = addressName(ip, serviceSuffix);
         String name = NodeNames.prefixOf(instance) + host;
         return service.isTag().test(instance.id()) || !DnsRecord.isDomainName(name) ? host : name;
@@ -259,7 +262,7 @@ final class EndpointGroup {
     }
 
     /** Returns a name that leads to the instance: that of its address, if its id is also a tag. */
-    static String instanceName(Instance instance, String serviceSuffix, Predicate<String> isTag) {
+    static String instanceName(ServiceInstance instance, String serviceSuffix, Predicate<String> isTag) {
         byte[] ip = isTag.test(instance.id()) ? DnsRecord.addressBytes(instance.address()) : null;
         if (ip != null) {
             return addressName(ip, serviceSuffix);

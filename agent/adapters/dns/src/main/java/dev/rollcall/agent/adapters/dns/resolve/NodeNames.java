@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.HexFormat;
 import java.util.List;
 
@@ -24,7 +24,7 @@ final class NodeNames {
     }
 
     /** Returns the labels that name an instance before its address, each with its dot. */
-    static String prefixOf(Instance instance) {
+    static String prefixOf(ServiceInstance instance) {
         return instance.id() + "." + instance.service() + "."
                 + (instance.site().isEmpty() ? "" : instance.site() + ".");
     }
@@ -54,7 +54,7 @@ final class NodeNames {
     }
 
     /** Returns the host of the labels before the kind as an instance; none if there is no such host. */
-    static List<Instance> find(QueryData data, List<String> labels, int kindAt) {
+    static List<ServiceInstance> find(QueryData data, List<String> labels, int kindAt) {
         int first = prefix(labels, kindAt).size();
         String name = DnsQuery.unescaped(String.join(".", labels.subList(first, kindAt)));
         if (labels.get(kindAt).equals(NODE)) {
@@ -65,7 +65,7 @@ final class NodeNames {
                 || !name.chars().allMatch(HexFormat::isHexDigit)) {
             return List.of();
         }
-        return List.of(Instance.builder(ADDRESS, name, new AgentIdentity(name, 0))
+        return List.of(ServiceInstance.builder(ADDRESS, name, new AgentIdentity(name, 0))
                 .address(DnsRecord.canonical(HexFormat.of().parseHex(name)), 0)
                 .build());
     }

@@ -3,7 +3,7 @@ package dev.rollcall.agent.adapters.dns.resolve;
 import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
 import dev.rollcall.registry.core.table.Lookup.Found;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -67,16 +67,16 @@ final class QueryData {
         if (!name.equals(SERVERS) || isRemote()) {
             return found;
         }
-        List<Instance> all = new ArrayList<>(read("servers ", "", none -> catalog.servers()));
+        List<ServiceInstance> all = new ArrayList<>(read("servers ", "", none -> catalog.servers()));
         all.addAll(found.view().instances());
         return new Found(ServiceView.of(name, 0, all, found.view().rules()), found.version(), found.incomplete());
     }
 
-    List<Instance> node(String name) {
+    List<ServiceInstance> node(String name) {
         return isRemote() ? List.of() : read("node ", name, catalog::node);
     }
 
-    List<Instance> at(String address) {
+    List<ServiceInstance> at(String address) {
         return read("at ", address, catalog::at);
     }
 

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;
@@ -10,10 +10,10 @@ import java.util.stream.IntStream;
 /** The part of a catalog whose services pass a test. */
 record ReadableNames(NameCatalog all, Function<String, Future<Boolean>> readable) implements NameCatalog {
     @Override
-    public Future<List<Instance>> at(String address) {
+    public Future<List<ServiceInstance>> at(String address) {
         return all.at(address)
                 .compose(found -> Future.all(found.stream()
-                                .map(Instance::service)
+                                .map(ServiceInstance::service)
                                 .map(readable)
                                 .toList())
                         .map(shown -> IntStream.range(0, found.size())
@@ -23,13 +23,13 @@ record ReadableNames(NameCatalog all, Function<String, Future<Boolean>> readable
     }
 
     @Override
-    public Future<List<Instance>> node(String name) {
+    public Future<List<ServiceInstance>> node(String name) {
         return readable.apply(QueryData.SERVERS)
                 .compose(shown -> shown ? all.node(name) : Future.succeededFuture(List.of()));
     }
 
     @Override
-    public Future<List<Instance>> servers() {
+    public Future<List<ServiceInstance>> servers() {
         return readable.apply(QueryData.SERVERS)
                 .compose(shown -> shown ? all.servers() : Future.succeededFuture(List.of()));
     }

@@ -2,7 +2,7 @@ package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Target;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ final class ServiceNames {
     private volatile @Nullable Endings endings;
 
     private record Parts(
-            Map<String, Instance> instances,
+            Map<String, ServiceInstance> instances,
             Map<String, EndpointGroup> tags,
             Map<String, EndpointGroup> zones,
             Set<String> ports) {}
@@ -60,7 +60,7 @@ final class ServiceNames {
         this.all = newGroup(view.endpoints());
     }
 
-    private EndpointGroup newGroup(List<Instance> endpoints) {
+    private EndpointGroup newGroup(List<ServiceInstance> endpoints) {
         return cache.newGroup(endpoints, new EndpointGroup.Service(view.rules().split(), this::isTag));
     }
 
@@ -191,7 +191,7 @@ final class ServiceNames {
      * unknown.
      */
     private @Nullable EndpointGroup instance(String id) {
-        Instance instance = parts().instances().get(id);
+        ServiceInstance instance = parts().instances().get(id);
         return instance == null
                 ? null
                 : new EndpointGroup(instance.isEndpoint() ? List.of(instance) : List.of(), cache.serviceSuffix);
@@ -212,12 +212,12 @@ final class ServiceNames {
     }
 
     private Parts index() {
-        Map<String, Instance> instances = new HashMap<>();
-        Map<String, List<Instance>> tags = new HashMap<>();
-        Map<String, List<Instance>> zones = new HashMap<>();
+        Map<String, ServiceInstance> instances = new HashMap<>();
+        Map<String, List<ServiceInstance>> tags = new HashMap<>();
+        Map<String, List<ServiceInstance>> zones = new HashMap<>();
         Set<String> ports = new HashSet<>();
         boolean failsOver = target.site().isEmpty() && !whole.failover().isEmpty();
-        for (Instance instance : view.instances()) {
+        for (ServiceInstance instance : view.instances()) {
             ports.addAll(instance.ports().keySet());
             if (failsOver && !instance.site().isEmpty()) {
                 continue; // its tags count only if the rule says so, and its own name is below its site
@@ -244,11 +244,11 @@ final class ServiceNames {
         return new Parts(instances, byTag, groups(zones), ports);
     }
 
-    private static void add(Map<String, List<Instance>> lists, String name, Instance instance) {
+    private static void add(Map<String, List<ServiceInstance>> lists, String name, ServiceInstance instance) {
         lists.computeIfAbsent(name, missing -> new ArrayList<>()).add(instance);
     }
 
-    private Map<String, EndpointGroup> groups(Map<String, List<Instance>> lists) {
+    private Map<String, EndpointGroup> groups(Map<String, List<ServiceInstance>> lists) {
         Map<String, EndpointGroup> groups = new HashMap<>();
         lists.forEach((name, list) -> {
             cache.built(view.rules().split().isEmpty() ? 0 : (long) COPY_BYTES * list.size());

@@ -2,7 +2,7 @@ package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import java.lang.ref.SoftReference;
@@ -84,7 +84,7 @@ final class ServiceNamesCache {
         builtBytes.set(0);
     }
 
-    EndpointGroup newGroup(List<Instance> endpoints, EndpointGroup.Service service) {
+    EndpointGroup newGroup(List<ServiceInstance> endpoints, EndpointGroup.Service service) {
         return new EndpointGroup(endpoints, service, serviceSuffix, balance, this::built);
     }
 

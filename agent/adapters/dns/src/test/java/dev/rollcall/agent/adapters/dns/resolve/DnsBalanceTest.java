@@ -10,8 +10,8 @@ import dev.rollcall.agent.discovery.catalog.names.TableNames;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
@@ -28,7 +28,7 @@ class DnsBalanceTest {
     private static final DnsBalance BY_WEIGHT = new DnsBalance(true, "");
     private static final DnsBalance IN_A = new DnsBalance(true, "a");
 
-    private final List<Instance> instances = new ArrayList<>();
+    private final List<ServiceInstance> instances = new ArrayList<>();
 
     @Test
     void firstRecordHasTheShareOfItsWeight() {
@@ -108,7 +108,7 @@ class DnsBalanceTest {
     }
 
     private void add(String address, String zone, int weight) {
-        instances.add(new Instance(
+        instances.add(new ServiceInstance(
                 "web",
                 "i" + instances.size(),
                 address,

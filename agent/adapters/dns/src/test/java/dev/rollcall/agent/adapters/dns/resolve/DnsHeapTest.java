@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.client.fixture.RetainedHeap;
 import dev.rollcall.registry.core.fixture.Records;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.List;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class DnsHeapTest {
     @Test
     void cachedRecords() {
-        List<Instance> endpoints = IntStream.range(0, 1_000)
+        List<ServiceInstance> endpoints = IntStream.range(0, 1_000)
                 .mapToObj(i -> Records.instance("web", "i" + i, "10.0." + i / 250 + "." + i % 250, Status.PASSING))
                 .toList();
         AtomicLong counted = new AtomicLong();

@@ -13,9 +13,9 @@ import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.Status;
@@ -106,7 +106,7 @@ class DnsZoneTest {
     @ParameterizedTest
     @CsvSource({"10.0.0.8,A,", "fd00::8,AAAA,", "::ffff:10.0.0.8,AAAA,", "10.0.0.8,A,west"})
     void srvTargetResolvesForLongerThanItIsListed(String address, String type, @Nullable String site) {
-        Instance local = Records.instance("api", "a1", address, Status.PASSING);
+        ServiceInstance local = Records.instance("api", "a1", address, Status.PASSING);
         DnsRecord srv = new EndpointGroup(
                         List.of(site == null ? local : SiteCopy.decode(site, "", local)), "service.rollcall.")
                 .records(DnsRecordType.SRV, 0, 0)
@@ -154,7 +154,7 @@ class DnsZoneTest {
     @Test
     void srvTargetThatWouldBeTooLongHasOnlyTheAddress() {
         String domain = "d".repeat(49) + "." + "d".repeat(50) + ".";
-        Instance instance = Records.instance("s".repeat(63), "i".repeat(63), "fd00::2", Status.PASSING);
+        ServiceInstance instance = Records.instance("s".repeat(63), "i".repeat(63), "fd00::2", Status.PASSING);
         RecordSet srv = new EndpointGroup(List.of(instance), "service." + domain).records(DnsRecordType.SRV, 0, 0);
         assertEquals(
                 "0 100 8080 fd000000000000000000000000000002.addr." + domain,
@@ -378,9 +378,9 @@ class DnsZoneTest {
 
     @Test
     void makesNoMoreTxtRecordsThanResponseCanHold() {
-        List<Instance> instances = new ArrayList<>();
+        List<ServiceInstance> instances = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            instances.add(Instance.builder("big", "b" + i, new AgentIdentity("agent-x", 1))
+            instances.add(ServiceInstance.builder("big", "b" + i, new AgentIdentity("agent-x", 1))
                     .address("10.0.0.1", 80)
                     .meta(Map.of("k" + i, "v".repeat(4_000)))
                     .build());
@@ -420,7 +420,7 @@ class DnsZoneTest {
     }
 
     private void put(String id, String address, Status status, String inZone, String... tags) {
-        put(Instance.builder("orders", id, new AgentIdentity("agent-x", 1))
+        put(ServiceInstance.builder("orders", id, new AgentIdentity("agent-x", 1))
                 .address(address, 8080)
                 .status(status)
                 .zone(inZone)
@@ -431,7 +431,7 @@ class DnsZoneTest {
                 .build());
     }
 
-    private void put(Instance instance) {
+    private void put(ServiceInstance instance) {
         store.put(Records.key(instance.service(), instance.id()), Records.value(instance));
     }
 
@@ -449,11 +449,11 @@ class DnsZoneTest {
 
     @Test
     void waitsForAListThatIsNotInMemory() {
-        Promise<List<Instance>> list = Promise.promise();
+        Promise<List<ServiceInstance>> list = Promise.promise();
         AtomicInteger requests = new AtomicInteger();
         NameCatalog remote = new NameCatalog() {
             @Override
-            public Future<List<Instance>> at(String address) {
+            public Future<List<ServiceInstance>> at(String address) {
                 requests.incrementAndGet();
                 return list.future();
             }
@@ -467,7 +467,7 @@ class DnsZoneTest {
 
         Future<DnsAnswer> answer = resolver.lookUpShort("7.0.0.10.in-addr.arpa.", DnsRecordType.PTR);
         assertFalse(answer.isComplete());
-        list.complete(List.of(Instance.builder("web", "w1", new AgentIdentity("a", 1))
+        list.complete(List.of(ServiceInstance.builder("web", "w1", new AgentIdentity("a", 1))
                 .address("10.0.0.7", 80)
                 .build()));
 
@@ -482,7 +482,7 @@ class DnsZoneTest {
     }
 
     private void putShop(String id, Map<String, Integer> ports, String... tags) {
-        put(Instance.builder("shop", id, new AgentIdentity("agent-x", 1))
+        put(ServiceInstance.builder("shop", id, new AgentIdentity("agent-x", 1))
                 .address("10.0.1.1", 80)
                 .zone("a")
                 .weight(100)

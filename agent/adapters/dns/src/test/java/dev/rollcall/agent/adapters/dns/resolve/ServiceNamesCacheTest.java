@@ -8,7 +8,7 @@ import dev.rollcall.agent.discovery.catalog.names.TableNames;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.Future;
 import java.util.List;
@@ -42,7 +42,7 @@ class ServiceNamesCacheTest {
     }
 
     private static ServiceView view(int index) {
-        Instance only = Instance.builder("s" + index, "only", new AgentIdentity("host", 1))
+        ServiceInstance only = ServiceInstance.builder("s" + index, "only", new AgentIdentity("host", 1))
                 .address("10.0.0.1", 80)
                 .build();
         return ServiceView.of(only.service(), index, List.of(only));

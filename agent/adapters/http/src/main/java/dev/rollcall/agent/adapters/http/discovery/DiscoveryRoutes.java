@@ -34,7 +34,7 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Suspects;
 import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.registry.core.table.Targets;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
@@ -301,7 +301,7 @@ public final class DiscoveryRoutes {
     }
 
     private void prometheusTargets(RoutingContext context) {
-        ListResponses.Format<Instance> format = new ListResponses.Format<>("[", PrometheusTargets::encode, "]");
+        ListResponses.Format<ServiceInstance> format = new ListResponses.Format<>("[", PrometheusTargets::encode, "]");
         // Prometheus keeps its targets after an error, and would drop those that saved lists lack.
         selectAll(
                 context,
@@ -311,7 +311,7 @@ public final class DiscoveryRoutes {
                 all -> new PagedList<>(format, page -> filtered(context, page).map(DiscoveryRoutes::targets)));
     }
 
-    private static List<Instance> targets(List<ServiceView> services) {
+    private static List<ServiceInstance> targets(List<ServiceView> services) {
         return ResponseBodies.allOf(services).stream()
                 .filter(instance -> instance.port() != 0)
                 .toList();
@@ -325,7 +325,7 @@ public final class DiscoveryRoutes {
             throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
         }
         catalog.search(searches.get(0))
-                .compose(found -> ReadScope.of(ApiRequest.of(context)).filter(found, Instance::service))
+                .compose(found -> ReadScope.of(ApiRequest.of(context)).filter(found, ServiceInstance::service))
                 .onSuccess(found -> send(context, lists, ResponseBodies.found(found), isIncomplete()))
                 .onFailure(context::fail);
     }
@@ -525,7 +525,7 @@ public final class DiscoveryRoutes {
     }
 
     private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, LookupRequest request) {
-        ListBody<Instance> body = ResponseBodies.service(view, resolved.view(), request.all(), shownSite());
+        ListBody<ServiceInstance> body = ResponseBodies.service(view, resolved.view(), request.all(), shownSite());
         if (request.standby()) {
             ResponseBodies.addStandby(view.standby(), body);
         }

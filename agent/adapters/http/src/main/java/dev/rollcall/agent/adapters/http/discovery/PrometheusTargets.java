@@ -1,6 +1,6 @@
 package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.regex.Pattern;
@@ -14,7 +14,7 @@ final class PrometheusTargets {
 
     private PrometheusTargets() {}
 
-    static String encode(Instance instance) {
+    static String encode(ServiceInstance instance) {
         JsonObject labels = new JsonObject()
                 .put(PREFIX + "service", instance.service())
                 .put(PREFIX + "id", instance.id())

@@ -6,8 +6,8 @@ import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
@@ -74,11 +74,11 @@ final class ResponseBodies {
     }
 
     /** Returns the complete records of the result of a search. */
-    static ListBody<Instance> found(List<Instance> instances) {
+    static ListBody<ServiceInstance> found(List<ServiceInstance> instances) {
         return new ListBody<>(JsonObject.of("count", instances.size()), "instances", instances, ResponseBodies::record);
     }
 
-    private static JsonObject record(Instance instance) {
+    private static JsonObject record(ServiceInstance instance) {
         JsonObject record = InstanceRecord.encode(instance);
         Doubt doubt = instance.details().doubt();
         if (!doubt.isConfirmed()) {
@@ -125,7 +125,7 @@ final class ResponseBodies {
     }
 
     /** A port that has opened again is reachable, although its instance has a low rank. */
-    private static boolean isUnreachable(Instance instance) {
+    private static boolean isUnreachable(ServiceInstance instance) {
         Doubt.Reach reach = instance.details().doubt().reach();
         return reach.hasFailed() && reach != Doubt.Reach.REOPENED;
     }
@@ -148,9 +148,9 @@ final class ResponseBodies {
      *
      * @param unfiltered has all instances that share the traffic, unless they are not in memory
      */
-    static ListBody<Instance> instances(Selection selection, Selection unfiltered) {
+    static ListBody<ServiceInstance> instances(Selection selection, Selection unfiltered) {
         Map<String, TrafficReport> current = new HashMap<>();
-        List<Instance> all = allOf(selection.services());
+        List<ServiceInstance> all = allOf(selection.services());
         return new ListBody<>(JsonObject.of("index", selection.index()), "instances", all, instance -> {
             ServiceView service = unfiltered.service(instance.service());
             if (service == null) {
@@ -162,7 +162,7 @@ final class ResponseBodies {
         });
     }
 
-    static List<Instance> allOf(List<ServiceView> services) {
+    static List<ServiceInstance> allOf(List<ServiceView> services) {
         return services.stream().flatMap(view -> view.instances().stream()).toList();
     }
 
@@ -218,7 +218,7 @@ final class ResponseBodies {
      *
      * @param site of the local instances; empty to show none
      */
-    static ListBody<Instance> service(ServiceView view, ServiceView unfiltered, boolean all, String site) {
+    static ListBody<ServiceInstance> service(ServiceView view, ServiceView unfiltered, boolean all, String site) {
         UnaryOperator<JsonObject> located =
                 json -> site.isEmpty() || json.containsKey("site") ? json : json.put("site", site);
         JsonObject response = named(view, "service", "name").put("index", view.index());
@@ -234,7 +234,7 @@ final class ResponseBodies {
                 response, "instances", view.instances(), one -> traffic.addShare(one, located.apply(record(one))));
     }
 
-    private static JsonObject endpoint(ServiceView view, Instance endpoint) {
+    private static JsonObject endpoint(ServiceView view, ServiceInstance endpoint) {
         Split split = view.rules().split();
         JsonObject json = InstanceRecord.publicView(endpoint);
         return split.isEmpty() ? json : json.put("part", split.partOf(endpoint));
@@ -242,7 +242,8 @@ final class ResponseBodies {
 
     /** Names the other sites in a list whose target names none. */
     static void addFailover(ServiceView view, ListBody<?> body) {
-        Stream<String> sites = view.endpoints().stream().map(Instance::site).filter(site -> !site.isEmpty());
+        Stream<String> sites =
+                view.endpoints().stream().map(ServiceInstance::site).filter(site -> !site.isEmpty());
         List<String> others = sites.distinct().sorted().toList();
         if (!others.isEmpty()) {
             body.put("failedOverTo", others);
@@ -254,7 +255,7 @@ final class ResponseBodies {
         // Unlike the list itself, they are encoded at once.
         JsonArray shown = new JsonArray();
         long bytes = 0;
-        for (Instance endpoint : standby.endpoints()) {
+        for (ServiceInstance endpoint : standby.endpoints()) {
             bytes += endpoint.heapBytes();
             if (bytes <= MAX_STANDBY_BYTES) {
                 shown.add(endpoint(standby, endpoint));
@@ -265,7 +266,7 @@ final class ResponseBodies {
         }
     }
 
-    static boolean lookAlike(List<Instance> first, List<Instance> second) {
+    static boolean lookAlike(List<ServiceInstance> first, List<ServiceInstance> second) {
         IntPredicate same = at -> first.get(at).equals(second.get(at))
                 || InstanceRecord.publicView(first.get(at)).equals(InstanceRecord.publicView(second.get(at)));
         return first.size() == second.size() && IntStream.range(0, first.size()).allMatch(same);

@@ -3,8 +3,8 @@ package dev.rollcall.agent.adapters.http.discovery;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Failure;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.Rank;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Split;
@@ -32,8 +32,8 @@ public final class TrafficReport {
         view.endpoints().forEach(endpoint -> weightsById.put(endpoint.id(), endpoint.effectiveWeight()));
     }
 
-    private static long weightOf(List<Instance> endpoints) {
-        return endpoints.stream().mapToLong(Instance::effectiveWeight).sum();
+    private static long weightOf(List<ServiceInstance> endpoints) {
+        return endpoints.stream().mapToLong(ServiceInstance::effectiveWeight).sum();
     }
 
     /** Adds the rules of a service, or why they are ignored. */
@@ -83,12 +83,12 @@ public final class TrafficReport {
         return count(view.routed().endpoints(), one -> one.details().failure() == Failure.KEPT);
     }
 
-    private static int count(List<Instance> instances, Predicate<Instance> which) {
+    private static int count(List<ServiceInstance> instances, Predicate<ServiceInstance> which) {
         return (int) instances.stream().filter(which).count();
     }
 
     /** Adds the share of an instance, and why it has none, or has one although it is critical. */
-    JsonObject addShare(Instance instance, JsonObject json) {
+    JsonObject addShare(ServiceInstance instance, JsonObject json) {
         int weight = weightsById.getOrDefault(instance.id(), 0);
         json.put("share", percent(weight));
         if (weight > 0 && instance.status() == Status.CRITICAL) {
@@ -111,7 +111,7 @@ public final class TrafficReport {
         JsonArray warnings = new JsonArray();
         Set<String> tags = split.percents().keySet();
         for (String part : Stream.concat(tags.stream(), Stream.of(Split.REST)).toList()) {
-            Predicate<Instance> inPart =
+            Predicate<ServiceInstance> inPart =
                     instance -> instance.isEndpoint() && split.partOf(instance).equals(part);
             long healthy = view.instances().stream().filter(inPart).count();
             double share =

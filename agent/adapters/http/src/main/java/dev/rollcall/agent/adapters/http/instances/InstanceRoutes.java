@@ -21,11 +21,11 @@ import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.register.ExternalService;
 import dev.rollcall.registry.core.register.OverrideChange;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.Future;
@@ -183,12 +183,12 @@ public final class InstanceRoutes {
     }
 
     /** A process that moves its instance to another agent takes the override along. */
-    private static JsonObject withOverride(Instance instance) {
+    private static JsonObject withOverride(ServiceInstance instance) {
         InstanceOverride override = instance.details().override();
         return override.isEmpty() ? labels(instance) : labels(instance).put("override", override.encode());
     }
 
-    private static JsonObject labels(Instance instance) {
+    private static JsonObject labels(ServiceInstance instance) {
         return JsonObject.of("service", instance.service(), "id", instance.id());
     }
 
@@ -265,7 +265,7 @@ public final class InstanceRoutes {
                 });
     }
 
-    private static JsonObject withWarnings(Instance instance, List<String> warnings) {
+    private static JsonObject withWarnings(ServiceInstance instance, List<String> warnings) {
         JsonObject record = InstanceRecord.encode(instance);
         return warnings.isEmpty() ? record : record.put("warnings", new JsonArray(warnings));
     }

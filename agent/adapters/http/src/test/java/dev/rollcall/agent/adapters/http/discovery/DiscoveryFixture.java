@@ -30,9 +30,9 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdException;
@@ -184,7 +184,7 @@ final class DiscoveryFixture implements AutoCloseable {
         put(instance(service, id, status, meta));
     }
 
-    void put(Instance instance) {
+    void put(ServiceInstance instance) {
         Put put = new Put(
                 InstanceRecord.instanceKey(instance.service(), instance.id()),
                 InstanceRecord.encode(instance).encode(),
@@ -207,7 +207,7 @@ final class DiscoveryFixture implements AutoCloseable {
                             .connectHandler(socket -> socket.close())
                             .listen(0, "127.0.0.1"))
                     .actualPort();
-            Instance instance = Instance.builder(service, id, new AgentIdentity("x", 1))
+            ServiceInstance instance = ServiceInstance.builder(service, id, new AgentIdentity("x", 1))
                     .address("127.0.0.1", port)
                     .build();
             write(new Put(
@@ -242,8 +242,8 @@ final class DiscoveryFixture implements AutoCloseable {
         Await.value(store.txn(List.of(), List.of(op), List.of()));
     }
 
-    private static Instance instance(String service, String id, Status status, Map<String, String> meta) {
-        return Instance.builder(service, id, new AgentIdentity("x", 1))
+    private static ServiceInstance instance(String service, String id, Status status, Map<String, String> meta) {
+        return ServiceInstance.builder(service, id, new AgentIdentity("x", 1))
                 .address("10.0.0.7", 8080)
                 .status(status)
                 .zone("a")

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.StatusWeights;
 import io.vertx.core.json.JsonArray;
@@ -36,8 +36,8 @@ class RegisteredNamesTest {
         agent.close();
     }
 
-    private static Instance warning(String name, int units) {
-        return Instance.builder(Labels.of(name), Labels.of("First_1"), new AgentIdentity("x", 1))
+    private static ServiceInstance warning(String name, int units) {
+        return ServiceInstance.builder(Labels.of(name), Labels.of("First_1"), new AgentIdentity("x", 1))
                 .address("10.0.0.1", 80)
                 .status(Status.WARNING)
                 .weight(500)

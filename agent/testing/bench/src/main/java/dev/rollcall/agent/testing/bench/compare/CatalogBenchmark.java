@@ -4,7 +4,7 @@ import dev.rollcall.agent.cli.CommandException;
 import dev.rollcall.agent.cli.http.HttpCall;
 import dev.rollcall.agent.testing.bench.compare.Datacenter.Agent;
 import dev.rollcall.agent.transport.channel.GrpcChannel;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +97,7 @@ public final class CatalogBenchmark extends ServersCommand {
         channel.close();
     }
 
-    private static Instance.Builder instance(int number) {
+    private static ServiceInstance.Builder instance(int number) {
         String service = "s" + number / INSTANCES_PER_SERVICE;
         int index = number % INSTANCES_PER_SERVICE;
         return InstanceRecords.instance(service, service + "-i" + index, number)

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.testing.bench.load.Calls;
 import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.TxnRequest;
 import java.util.Map;
@@ -19,9 +19,9 @@ final class InstanceRecords {
     private InstanceRecords() {}
 
     /** Starts a healthy instance, with a different address for each number. */
-    static Instance.Builder instance(String service, String id, int number) {
+    static ServiceInstance.Builder instance(String service, String id, int number) {
 
-        return Instance.builder(service, id, new AgentIdentity("bench", 1))
+        return ServiceInstance.builder(service, id, new AgentIdentity("bench", 1))
                 .address(address(number), 8_080)
                 .ttlSeconds(60);
     }
@@ -31,7 +31,7 @@ final class InstanceRecords {
     }
 
     /** Writes the record and the endpoint under a lease. */
-    static TxnRequest txn(Instance instance, long lease) {
+    static TxnRequest txn(ServiceInstance instance, long lease) {
         ByteString key = ByteString.copyFromUtf8(InstanceRecord.endpointKey(instance.service(), instance.id()));
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         txn.addSuccessBuilder()
@@ -50,14 +50,14 @@ final class InstanceRecords {
         return txn.build();
     }
 
-    static PutRequest put(Instance.Builder builder) {
-        Instance instance = builder.build();
+    static PutRequest put(ServiceInstance.Builder builder) {
+        ServiceInstance instance = builder.build();
         ByteString key = ByteString.copyFromUtf8(InstanceRecord.instanceKey(instance.service(), instance.id()));
         var value = ByteString.copyFromUtf8(InstanceRecord.encode(instance).encode());
         return PutRequest.newBuilder().setKey(key).setValue(value).build();
     }
 
-    static void putAll(GrpcChannel writer, int count, IntFunction<Instance.Builder> instances)
+    static void putAll(GrpcChannel writer, int count, IntFunction<ServiceInstance.Builder> instances)
             throws InterruptedException {
         var unused = Calls.all(count, i -> Calls.put(writer, put(instances.apply(i))));
     }

@@ -6,13 +6,13 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckSummary;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.storage.api.LeaseLeasesRequest;
 import dev.rollcall.storage.api.LeaseLeasesResponse;
@@ -92,11 +92,11 @@ public final class RegistryBenchmark extends ServersCommand {
     }
 
     /** Two tags, three metadata pairs and a check. The instances of a host belong to different services. */
-    private Instance instance(int number, Status status) {
+    private ServiceInstance instance(int number, Status status) {
         int host = number / perLease;
         int service = number % Math.max(1, instances / INSTANCES_PER_SERVICE);
         String address = InstanceRecords.address(host);
-        return Instance.builder("service-" + service, "instance-" + number, new AgentIdentity("host-" + host, 1))
+        return ServiceInstance.builder("service-" + service, "instance-" + number, new AgentIdentity("host-" + host, 1))
                 .address(address, 8_000 + number % perLease)
                 .status(status)
                 .ttlSeconds(ttlSeconds)

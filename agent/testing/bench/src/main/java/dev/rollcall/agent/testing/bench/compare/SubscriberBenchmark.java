@@ -2,7 +2,7 @@ package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
-import dev.rollcall.registry.model.Instance;
+import dev.rollcall.registry.model.ServiceInstance;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +88,7 @@ final class SubscriberBenchmark {
         });
     }
 
-    private static Instance.Builder instance(int number) {
+    private static ServiceInstance.Builder instance(int number) {
         String service = "s" + number / INSTANCES_PER_SERVICE;
         return InstanceRecords.instance(service, service + "-i" + number % INSTANCES_PER_SERVICE, number)
                 .zone("eu-" + number % 4)

@@ -16,8 +16,8 @@ import dev.rollcall.registry.core.register.RegistrationState;
 import dev.rollcall.registry.core.table.EndpointListener;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.records.Freshness;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import io.vertx.core.Deployable;
@@ -241,7 +241,7 @@ public final class AgentFleet {
 
         @Override
         public void changed(ServiceView view, boolean reset) {
-            List<Instance> endpoints = view.endpoints();
+            List<ServiceInstance> endpoints = view.endpoints();
             if (completeRelease >= 0 && (endpoints.size() < GROUP || view.isProtected())) {
                 lost.incrementAndGet();
             }
@@ -255,7 +255,7 @@ public final class AgentFleet {
                 completeRelease = current;
                 complete.countDown();
             }
-            for (Instance instance : endpoints) {
+            for (ServiceInstance instance : endpoints) {
                 int change = Integer.parseInt(instance.meta().getOrDefault(CHANGE, "0"));
                 if (change > lastChange) {
                     lastChange = change;

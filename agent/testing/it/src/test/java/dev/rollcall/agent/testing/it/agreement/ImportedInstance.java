@@ -5,9 +5,9 @@ import dev.rollcall.agent.storeclient.Clients;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.imports.Importer;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** An outside source that has one instance. */
-record ImportedInstance(Instance instance) implements Importer.Source {
+record ImportedInstance(ServiceInstance instance) implements Importer.Source {
     static void register(Host host, Planned one) {
         String source = "source-" + one.port();
         String label = Labels.of(one.name());
@@ -27,7 +27,7 @@ record ImportedInstance(Instance instance) implements Importer.Source {
                 .withNames(label.equals(one.name()) ? "" : one.name(), one.id())
                 .withWanAddress(one.wanAddress())
                 .withPorts(one.ports());
-        Instance instance = Importer.builder(
+        ServiceInstance instance = Importer.builder(
                         source, label, "pod-" + one.port(), InstanceDetails.NONE.withAttributes(attributes))
                 .address(one.address(), one.port())
                 .status(Status.parse(one.status()))
@@ -62,7 +62,7 @@ record ImportedInstance(Instance instance) implements Importer.Source {
     }
 
     @Override
-    public Collection<Instance> instancesOf(String service, Stream<Instance> stored) {
+    public Collection<ServiceInstance> instancesOf(String service, Stream<ServiceInstance> stored) {
         return List.of(instance);
     }
 

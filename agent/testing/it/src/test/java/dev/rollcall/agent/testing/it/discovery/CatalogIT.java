@@ -10,8 +10,8 @@ import dev.rollcall.agent.testing.it.NativeExecutable;
 import dev.rollcall.agent.testing.it.TestCluster;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -183,7 +183,7 @@ class CatalogIT {
 
     private static void put(Client etcd, String id, Status status, String zone, Map<String, String> meta)
             throws ExecutionException, InterruptedException {
-        Instance instance = Instance.builder("web", id, new AgentIdentity("x", 1))
+        ServiceInstance instance = ServiceInstance.builder("web", id, new AgentIdentity("x", 1))
                 .address("10.0.0.1", 80)
                 .status(status)
                 .zone(zone)

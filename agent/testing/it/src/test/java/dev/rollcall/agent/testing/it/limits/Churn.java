@@ -10,8 +10,8 @@ import dev.rollcall.agent.testing.it.TestCluster;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.DeleteRangeResponse;
 import dev.rollcall.storage.api.Event;
@@ -102,7 +102,8 @@ final class Churn implements AutoCloseable {
         return store.grant(2).compose(lease -> {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
             for (int i = 0; i < RECORDS; i++) {
-                Instance record = Instance.builder(name, name + "-" + i, new AgentIdentity("host-" + name, 1))
+                ServiceInstance record = ServiceInstance.builder(
+                                name, name + "-" + i, new AgentIdentity("host-" + name, 1))
                         .address("127.0.0.1", closedPort)
                         .zone("zone-" + name)
                         .build();

@@ -14,10 +14,10 @@ import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.agents.ExternalNode;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckSummary;
-import dev.rollcall.registry.model.Instance;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.CompactionResponse;
@@ -301,7 +301,7 @@ class SessionsTest {
 
     /** Writes the record of an instance with one check, {@code service:t}. */
     private void check(String node, Status status) {
-        Instance instance = Instance.builder("t", node, new AgentIdentity(node, 1))
+        ServiceInstance instance = ServiceInstance.builder("t", node, new AgentIdentity(node, 1))
                 .address("10.0.0.1", 80)
                 .status(status)
                 .details(InstanceDetails.NONE.withChecks(List.of(new CheckSummary("service:t", "", "ttl", status))))

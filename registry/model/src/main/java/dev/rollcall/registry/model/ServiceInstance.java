@@ -11,7 +11,7 @@ import java.util.Map;
  * @param ttlSeconds TTL of the lease that the record is attached to
  * @param agent the agent that wrote the record
  */
-public record Instance(
+public record ServiceInstance(
         String service,
         String id,
         String address,
@@ -24,7 +24,7 @@ public record Instance(
         int ttlSeconds,
         AgentIdentity agent,
         InstanceDetails details) {
-    public Instance {
+    public ServiceInstance {
         DnsLabel.require("service name", service);
         DnsLabel.require("service id", id);
         HostPort.requireHost("service address", address);
@@ -41,7 +41,7 @@ public record Instance(
     }
 
     /** Creates the instance for a definition that has its id and address (see {@link ServiceDefinition#at}). */
-    public static Instance of(ServiceDefinition definition, Status status, AgentIdentity agent) {
+    public static ServiceInstance of(ServiceDefinition definition, Status status, AgentIdentity agent) {
         if (definition.id() == null || definition.address() == null) {
             throw new IllegalArgumentException("definition of " + definition.name() + " lacks its id or address");
         }
@@ -101,12 +101,12 @@ public record Instance(
     }
 
     /** Returns the instance with other details. */
-    public Instance withDetails(InstanceDetails newDetails) {
+    public ServiceInstance withDetails(InstanceDetails newDetails) {
         return toBuilder().details(newDetails).build();
     }
 
     /** Returns the instance with another status. */
-    public Instance withStatus(Status newStatus) {
+    public ServiceInstance withStatus(Status newStatus) {
         return toBuilder().status(newStatus).build();
     }
 
@@ -198,8 +198,8 @@ public record Instance(
          *
          * @throws InvalidServiceException if a name, the address or the port is invalid
          */
-        public Instance build() {
-            return new Instance(
+        public ServiceInstance build() {
+            return new ServiceInstance(
                     service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, details);
         }
     }
