@@ -102,7 +102,10 @@ final class Http2Source implements EventStream.Source {
             Future<HttpClientConnection> opening = openConnection();
             current = opening.timeout(CONNECT_TIMEOUT_MS, MILLISECONDS);
             connection = current;
-            current.onSuccess(open -> open.closeHandler(v -> drop(open)).goAwayHandler(v -> drop(open)));
+            current.onSuccess(open -> open.closeHandler(v -> drop(open))
+                    .goAwayHandler(v -> drop(open))
+                    // The streams report a broken connection. Without a handler, Vert.x logs an error for each.
+                    .exceptionHandler(failure -> {}));
             current.onFailure(failure -> {
                 opening.onSuccess(HttpClientConnection::close);
                 resolver.vertx.setTimer(FAILURE_MS, timer -> connection = null);
