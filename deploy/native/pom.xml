@@ -40,6 +40,25 @@
     <finalName>rollcall-native</finalName>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>module-dependencies</id>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <message>deploy/native may depend only on the modules that docs/internals/architecture.md shows</message>
+                  <includes>
+                    <include>dev.rollcall:rollcall-agent-server</include>
+                    <include>dev.rollcall:rollcall-agent-cli</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-clean-plugin</artifactId>
         <configuration>
           <filesets>

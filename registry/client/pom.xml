@@ -27,7 +27,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/client may use registry/common only, so that it fits into any application</message>
+                  <message>registry/client may use the JDK only, so that it fits into any application</message>
                   <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>

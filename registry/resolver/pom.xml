@@ -45,7 +45,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>registry/resolver may use registry/client, registry/common, vertx-core and slf4j-api only, because gateways embed this jar</message>
+                  <message>registry/resolver may use registry/client, vertx-core and slf4j-api only, because gateways embed this jar</message>
                   <searchTransitive>true</searchTransitive>
                   <excludes>
                     <exclude>*:*:*:jar:compile</exclude>

@@ -86,6 +86,24 @@
   <build>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>module-dependencies</id>
+            <configuration>
+              <rules>
+                <bannedDependencies>
+                  <message>registry/spring may depend only on the modules that docs/internals/architecture.md shows</message>
+                  <includes>
+                    <include>dev.rollcall:rollcall-client</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <parameters>true</parameters>

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class LimitsPageTest {
     private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
 
-    private static final Pattern LINKED_PAGE = Pattern.compile("\\(([./a-z]+/LIMITS\\.md)\\)");
+    private static final Pattern LINKED_PAGE = Pattern.compile("\\(([./a-z-]+/LIMITS\\.md)\\)");
 
     @Test
     void namedFlagsExist() throws IOException {

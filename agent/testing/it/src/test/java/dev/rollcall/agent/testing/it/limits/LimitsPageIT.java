@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a running voter has every metric named in {@code docs/reference/limits.md} and the lists that it links to. */
 class LimitsPageIT {
-    private static final Pattern LINKED_PAGE = Pattern.compile("\\(([./a-z]+/LIMITS\\.md)\\)");
+    private static final Pattern LINKED_PAGE = Pattern.compile("\\(([./a-z-]+/LIMITS\\.md)\\)");
 
     @Test
     void namedMetricsExist() throws Exception {
