@@ -9,7 +9,7 @@ public final class Clients {
     private Clients() {}
 
     public static Upstream upstream(Vertx vertx, String endpoint) {
-        return new Upstream(vertx, StoreEndpoint.parseList(endpoint), ClientOptions.DEFAULT, new Random());
+        return new Upstream(vertx, StoreEndpoint.parseList(endpoint), ClientOptions.DEFAULT, new Random(1));
     }
 
     /** Returns a client whose connection ends with its Vert.x instance. */
