@@ -10,6 +10,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,7 +24,9 @@ class JavaApiIT {
 
     @Test
     void keepsThePublicPackages() throws Exception {
-        List<Path> release = libraries(Release.LAST.tree(), Release.LAST.version());
+        List<Path> release = new ArrayList<>(libraries(Release.LAST.tree(), Release.LAST.version()));
+        // The client of that release depends on it.
+        release.add(Release.LAST.tree().resolve("registry/common/target/rollcall-net-0.5.0.jar"));
         List<Path> current = libraries(Release.CHECKOUT, Version.ROLLCALL);
         UpgradeTable.read().assertNames(ApiComparison.breaks(PUBLIC_PACKAGES, release, current));
     }
