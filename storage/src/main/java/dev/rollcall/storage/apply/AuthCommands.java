@@ -17,7 +17,10 @@ import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.TokenRevokeRequest;
+import dev.rollcall.storage.api.TrustErrors;
 import dev.rollcall.storage.api.User;
+import dev.rollcall.storage.api.UserNames;
+import dev.rollcall.storage.auth.AuthRows;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
@@ -28,6 +31,7 @@ import dev.rollcall.storage.row.AuthRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Applies changes of users, roles and permissions. They create no revision of the store, but one of the auth store. Owned by
@@ -82,15 +86,16 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         if (!state.enabled()) {
             User root = Reject.ifAbsent(state.user(ROOT), EtcdError.ROOT_USER_NOT_EXIST);
             Reject.unless(root.getRolesList().contains(ROOT), EtcdError.ROOT_ROLE_NOT_EXIST);
-            AuthState enabled = state.withEnabled(true);
-            pending.auth(AuthTable.settings(enabled));
-            table.set(enabled);
+            write(List.of(AuthRows.settings(true, state.revision())));
         }
     }
 
     private void disable() {
+        if (table.state().trust().hasAuthority()) {
+            throw TrustErrors.refusal("a cluster that was founded with --init always has authentication");
+        }
         if (table.state().enabled()) {
-            change(table.state().withEnabled(false));
+            write(List.of(AuthRows.settings(false, table.state().revision() + 1)));
         }
     }
 
@@ -98,6 +103,9 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         Reject.when(request.getName().isEmpty(), EtcdError.USER_EMPTY);
         Reject.when(request.getName().length() > Principal.NAME_MAX, EtcdError.REQUEST_TOO_LARGE);
         Reject.when(table.state().user(request.getName()) != null, EtcdError.USER_EXISTS);
+        if (table.state().trust().hasAuthority() && UserNames.isReserved(request.getName())) {
+            throw TrustErrors.refusal("only joining creates the user " + request.getName() + ": see rollcall invite");
+        }
         User.Builder user = User.newBuilder().setName(request.getNameBytes()).setOptions(request.getOptions());
         if (!request.getOptions().getNoPassword()) {
             user.setPassword(request.getHashedPasswordBytes());
@@ -108,8 +116,10 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     private void deleteUser(AuthUserDeleteRequest request) {
         Reject.when(table.state().enabled() && request.getName().equals(ROOT), EtcdError.INVALID_AUTH_MANAGEMENT);
         String name = existingUser(request.getName()).getName().toStringUtf8();
-        pending.auth(new AuthRow(AuthRow.Kind.USER, name, null));
-        change(table.state().withUsers(users -> users.remove(name)));
+        table.state().trust().ownerOf(name).ifPresent(owner -> {
+            throw TrustErrors.refusal("the user " + name + " ends with its key: run 'rollcall revoke " + name + "'");
+        });
+        change(List.of(AuthRows.deletion(AuthRow.Kind.USER, name)));
         table.listener().loggedOut(name);
     }
 
@@ -161,12 +171,11 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         String name = request.getRole();
         Reject.when(table.state().enabled() && name.equals(ROOT), EtcdError.INVALID_AUTH_MANAGEMENT);
         existingRole(name);
-        pending.auth(new AuthRow(AuthRow.Kind.ROLE, name, null));
-        List<User> holders = table.state().users().values().stream()
+        List<AuthRow> rows = new ArrayList<>(List.of(AuthRows.deletion(AuthRow.Kind.ROLE, name)));
+        table.state().users().values().stream()
                 .filter(user -> user.getRolesList().contains(name))
-                .map(user -> without(user, name))
-                .toList();
-        change(put(table.state().withRoles(roles -> roles.remove(name)), holders));
+                .forEach(user -> rows.add(AuthRows.of(without(user, name))));
+        change(rows);
     }
 
     private void grantPermission(AuthRoleGrantPermissionRequest request) {
@@ -208,7 +217,7 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
             throw new EtcdException(EtcdError.USER_NOT_FOUND.code(), "rollcall: the id of the token exists: try again");
         }
         kept.add(token);
-        table.set(put(table.state(), List.of(UserTokens.with(user, kept))));
+        write(List.of(AuthRows.of(UserTokens.with(user, kept))));
     }
 
     private void revokeToken(String id) {
@@ -219,7 +228,7 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
         User user = existingUser(token.getUser());
         List<AccessToken> rest = UserTokens.of(user);
         rest.removeIf(token::equals);
-        table.set(put(table.state(), List.of(UserTokens.with(user, rest))));
+        write(List.of(AuthRows.of(UserTokens.with(user, rest))));
     }
 
     private static boolean isSameRange(Permission permission, ByteString key, ByteString rangeEnd) {
@@ -242,25 +251,21 @@ record AuthCommands(AuthTable table, PendingBatch pending) {
     }
 
     private void change(User user) {
-        change(put(table.state(), List.of(user)));
-    }
-
-    private AuthState put(AuthState state, List<User> changed) {
-        changed.forEach(user -> pending.auth(AuthTable.row(user)));
-        return state.withUsers(
-                users -> changed.forEach(user -> users.put(user.getName().toStringUtf8(), user)));
+        change(List.of(AuthRows.of(user)));
     }
 
     private void change(Role role) {
-        AuthRow row = AuthTable.row(role);
-        pending.auth(row);
-        change(table.state().withRoles(roles -> roles.put(row.name(), role)));
+        change(List.of(AuthRows.of(role)));
     }
 
-    /** Puts a state into effect at the next auth revision. */
-    private void change(AuthState next) {
-        AuthState changed = next.withRevision(table.state().revision() + 1);
-        pending.auth(AuthTable.settings(changed));
-        table.set(changed);
+    /** Puts rows into effect at the next auth revision. */
+    private void change(List<AuthRow> rows) {
+        AuthRow next = AuthRows.settings(table.state().enabled(), table.state().revision() + 1);
+        write(Stream.concat(rows.stream(), Stream.of(next)).toList());
+    }
+
+    private void write(List<AuthRow> rows) {
+        rows.forEach(pending::auth);
+        table.set(table.state().with(rows));
     }
 }

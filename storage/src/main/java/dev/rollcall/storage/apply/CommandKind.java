@@ -65,7 +65,21 @@ public enum CommandKind {
     /** Body: {@code AccessToken}, with id, hash and times. */
     TOKEN_CREATE(26),
     /** Body: the client's {@code TokenRevokeRequest}. */
-    TOKEN_REVOKE(27);
+    TOKEN_REVOKE(27),
+    /** Body: {@code EnrollCommand} with an authority. */
+    FOUND(28),
+    /** Body: {@code InviteCommand}. */
+    INVITE(29),
+    /** Body: {@code EnrollCommand}. The secret of its invitation is checked before it is proposed. */
+    ENROLL(30),
+    /** Body: {@code RenewCommand}, for the key of the principal. */
+    RENEW(31),
+    /** Body: the client's {@code RevokeRequest}. */
+    REVOKE(32),
+    /** Body: {@code RotateCommand}. */
+    ROTATE(33),
+    /** Has no body. Ends the enrollments of ephemeral hosts whose certificates have expired. */
+    FORGET(34);
 
     private final int code;
 
@@ -83,6 +97,16 @@ public enum CommandKind {
      */
     public boolean reconfigures() {
         return this == MEMBER_ADD || this == MEMBER_PROMOTE || this == MEMBER_REMOVE;
+    }
+
+    /** Whether the command is about authorities, invitations or keys. It always has a {@link Command.Stamp}. */
+    public boolean isOfTrust() {
+        return code >= FOUND.code && code <= FORGET.code;
+    }
+
+    /** Whether the command changes members, users, roles or tokens. It has a stamp if the cluster keeps an audit. */
+    public boolean isAudited() {
+        return code >= MEMBER_ADD.code && code <= TOKEN_REVOKE.code && this != AUTHENTICATE;
     }
 
     /** The highest code that this version knows. */

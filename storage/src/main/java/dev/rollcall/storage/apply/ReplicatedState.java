@@ -75,6 +75,8 @@ public final class ReplicatedState {
     private final LeaseCommands leaseCommands;
     private final MemberCommands memberCommands;
     private final AuthCommands authCommands;
+    private final AuditTrail audit;
+    private final TrustCommands trustCommands;
     private final ArrayDeque<Sealed> unflushed = new ArrayDeque<>();
     private final PendingBatch pending;
     private final IndexGuard guard;
@@ -94,6 +96,8 @@ public final class ReplicatedState {
         leaseCommands = new LeaseCommands(leases, lessor, writer, pending, maxChanges);
         memberCommands = new MemberCommands(members, pending);
         authCommands = new AuthCommands(auth, pending);
+        audit = new AuditTrail(auth, pending, members);
+        trustCommands = new TrustCommands(auth, pending, kv, audit);
         image.alarms().forEach(alarms::raise);
         image.members().forEach(members::put);
         auth.restore(image.auth());
@@ -176,9 +180,14 @@ public final class ReplicatedState {
         EtcdException error = null;
         DeferredResponse deferred = null;
         try {
+            Principal principal = auth.state().principal(command.principal(), command.authRevision());
+            AuditTrail.Change change = audit.describe(command);
             response = next == null
-                    ? execute(entry, command, budget)
+                    ? execute(entry, command, principal, budget)
                     : memberCommands.change(command.kind(), command.body(), next);
+            if (change != null) {
+                audit.by(command, principal).record(change.action(), change.subject(), change.detail());
+            }
             writer.finishRevision();
             if (budget.exhausted()) {
                 deferred = budget.defer(writer.revision(), response);
@@ -207,10 +216,10 @@ public final class ReplicatedState {
                 deferred);
     }
 
-    private MessageLite execute(Entry entry, Command command, ResponseReservation budget)
+    private MessageLite execute(Entry entry, Command command, Principal principal, ResponseReservation budget)
             throws InvalidProtocolBufferException {
         ByteString body = command.body();
-        Principal principal = new Principal(command.principal(), command.authRevision());
+
         RequestAccess access = new RequestAccess(auth.state(), principal, leases);
         return switch (command.kind()) {
             case PUT -> {
@@ -258,6 +267,7 @@ public final class ReplicatedState {
                 leaseCommands.expire(LeaseExpiry.decode(body.toByteArray()), command.term(), entry.term());
                 yield LeaseRevokeResponse.getDefaultInstance();
             }
+            case FOUND, INVITE, ENROLL, RENEW, REVOKE, ROTATE, FORGET -> trustCommands.execute(command, principal);
             case ALARM -> alarm(AlarmRequest.parseFrom(body));
             case PUBLISH -> memberCommands.publish(Member.parseFrom(body));
             case MEMBER_UPDATE -> memberCommands.update(MemberUpdateRequest.parseFrom(body));

@@ -1,15 +1,20 @@
 package dev.rollcall.storage.auth;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.AccessToken;
+import dev.rollcall.storage.api.Enrollment;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
+import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import dev.rollcall.storage.mvcc.KeyRanges;
 import dev.rollcall.storage.mvcc.Reject;
+import dev.rollcall.storage.row.AuthRow;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,7 +22,7 @@ import java.util.NavigableSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +36,8 @@ public final class AuthState {
     public static final String ROOT = "root";
 
     /** State of a new store. */
-    public static final AuthState EMPTY = new AuthState(false, 1, new TreeMap<>(), new TreeMap<>());
+    public static final AuthState EMPTY =
+            new AuthState(false, 1, Collections.emptySortedMap(), Collections.emptySortedMap(), TrustState.NONE);
 
     private record Permissions(KeyRanges read, KeyRanges write) {}
 
@@ -39,17 +45,24 @@ public final class AuthState {
     private final long revision;
     private final SortedMap<String, User> users;
     private final SortedMap<String, Role> roles;
+    private final TrustState trust;
     /** Merged permissions of users, computed at their first request. */
     private final ConcurrentSkipListMap<String, Permissions> permissions = new ConcurrentSkipListMap<>();
 
     /** Computed at the first request. */
     private volatile @Nullable SortedMap<String, AccessToken> tokens;
 
-    AuthState(boolean enabled, long revision, SortedMap<String, User> users, SortedMap<String, Role> roles) {
+    private AuthState(
+            boolean enabled,
+            long revision,
+            SortedMap<String, User> users,
+            SortedMap<String, Role> roles,
+            TrustState trust) {
         this.enabled = enabled;
         this.revision = revision;
-        this.users = Collections.unmodifiableSortedMap(users);
-        this.roles = Collections.unmodifiableSortedMap(roles);
+        this.users = users;
+        this.roles = roles;
+        this.trust = trust;
     }
 
     /** Whether requests must be authenticated. */
@@ -62,9 +75,36 @@ public final class AuthState {
         return revision;
     }
 
-    /** Whether both have the same settings, users, roles and tokens. The revision does not count tokens or the enabling. */
+    /**
+     * Whether both have the same settings, users, roles, tokens, authorities and revocations. The revision does not count all of
+     * these. Ephemeral hosts do not count here, because they return by themselves.
+     */
     public boolean hasContentOf(AuthState other) {
-        return enabled == other.enabled && users.equals(other.users) && roles.equals(other.roles);
+        return enabled == other.enabled
+                && trust.version() == other.trust.version()
+                && trust.revocations().equals(other.trust.revocations())
+                && lasting(users, Enrollment::getUsersList).equals(other.lasting(other.users, Enrollment::getUsersList))
+                && lasting(roles, Enrollment::getRolesList)
+                        .equals(other.lasting(other.roles, Enrollment::getRolesList));
+    }
+
+    private <T> SortedMap<String, T> lasting(SortedMap<String, T> all, Function<Enrollment, List<String>> owned) {
+        SortedMap<String, T> rest = new TreeMap<>(all);
+        trust.enrollments().values().stream()
+                .filter(Enrollment::getEphemeral)
+                .forEach(host -> owned.apply(host).forEach(rest::remove));
+        return rest;
+    }
+
+    public TrustState trust() {
+        return trust;
+    }
+
+    /** Returns who is meant by the name of a user or by a fingerprint. Throws for a key that is not enrolled. */
+    public Principal principal(String name, long validUpTo) {
+        return trust.hasAuthority() && UserNames.isFingerprint(name)
+                ? new Principal(trust.enrolled(name).getUsers(0), validUpTo, null, name, "")
+                : new Principal(name, validUpTo);
     }
 
     /** All users by name. */
@@ -209,28 +249,32 @@ public final class AuthState {
         return new Permissions(new KeyRanges(read), new KeyRanges(write));
     }
 
-    /** A copy with other settings and the same revision. */
-    public AuthState withEnabled(boolean now) {
-        return new AuthState(now, revision, users, roles);
-    }
-
-    /** A copy at another revision. */
-    public AuthState withRevision(long now) {
-        return new AuthState(enabled, now, users, roles);
-    }
-
-    /** A copy with changed users, at the same revision. */
-    public AuthState withUsers(Consumer<SortedMap<String, User>> change) {
-        SortedMap<String, User> changed = new TreeMap<>(users);
-        change.accept(changed);
-        return new AuthState(enabled, revision, changed, roles);
-    }
-
-    /** A copy with changed roles, at the same revision. */
-    public AuthState withRoles(Consumer<SortedMap<String, Role>> change) {
-        SortedMap<String, Role> changed = new TreeMap<>(roles);
-        change.accept(changed);
-        return new AuthState(enabled, revision, users, changed);
+    /**
+     * Returns the state after these rows are written or deleted.
+     *
+     * @throws IllegalArgumentException if a row cannot be decoded
+     */
+    public AuthState with(List<AuthRow> rows) {
+        boolean nowEnabled = enabled;
+        long nowRevision = revision;
+        for (AuthRow row : rows) {
+            ByteString data = row.data();
+            if (row.kind() == AuthRow.Kind.SETTINGS && data != null) {
+                ByteBuffer settings = data.asReadOnlyByteBuffer();
+                nowEnabled = settings.get() != 0;
+                nowRevision = settings.getLong();
+            }
+        }
+        try {
+            return new AuthState(
+                    nowEnabled,
+                    nowRevision,
+                    AuthRows.apply(users, rows, AuthRow.Kind.USER, User.parser()),
+                    AuthRows.apply(roles, rows, AuthRow.Kind.ROLE, Role.parser()),
+                    trust.with(rows));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("an auth row cannot be decoded", e);
+        }
     }
 
     /** Whether a permission for this range can be granted: a key, and an end that is absent, open or after the key. */

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** Recognizes the users and key ranges that {@code auth grant-service} creates. */
 public final class ServiceRanges {
-    private static final String ROLE_PREFIX = "service-";
+    private static final Pattern ROLE = Pattern.compile("(service|agents)-.*");
     private static final Pattern OWNED = Pattern.compile("rollcall/(instances|endpoints|critical|external|agents)/.+");
     private static final KeyInterval DISCOVERY = below("rollcall");
     private static final KeyInterval HISTORY = below("rollcall/history");
@@ -34,7 +34,7 @@ public final class ServiceRanges {
     /** What the user of a service may write in discovery; nothing for root and for other users. */
     public static List<Permission> writableBy(AuthState auth, String name) {
         User user = auth.user(name);
-        if (user == null || user.getRolesList().stream().noneMatch(role -> role.startsWith(ROLE_PREFIX))) {
+        if (user == null || user.getRolesList().stream().noneMatch(ROLE.asMatchPredicate())) {
             return List.of();
         }
         return auth.permissionsWithin(Principal.of(name), DISCOVERY).stream()

@@ -10,6 +10,9 @@ import java.util.List;
 
 /** Reads and writes the long-lived tokens of a user, which are a field that its public message does not declare. */
 public final class UserTokens {
+    /** Begins the id of a record that says that a login has ended. */
+    public static final String ENDED_LOGIN = "ended-";
+
     private static final int FIELD = 1_000;
 
     private UserTokens() {}

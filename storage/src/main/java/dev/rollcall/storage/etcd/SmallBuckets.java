@@ -10,8 +10,8 @@ import dev.rollcall.storage.api.AlarmMember;
 import dev.rollcall.storage.api.AlarmType;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.User;
+import dev.rollcall.storage.auth.AuthRows;
 import dev.rollcall.storage.auth.AuthState;
-import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.LeaseRow;
@@ -173,12 +173,12 @@ final class SmallBuckets {
                 throw new IOException(file.path() + " has a user whose name is longer than " + Principal.NAME_MAX
                         + " characters: delete it in etcd, and save another snapshot");
             }
-            auth.add(AuthTable.row(user));
+            auth.add(AuthRows.of(user));
         });
         file.forEach("authRoles", (key, value) -> {
             Role role = parse(Role.parser(), value, "a role");
             checkName(key, role.getName(), "role");
-            auth.add(AuthTable.row(role));
+            auth.add(AuthRows.of(role));
         });
         if (authEnabled && count(AuthRow.Kind.USER) == 0) {
             throw file.damaged("authentication is enabled, but there is no user");
@@ -186,8 +186,7 @@ final class SmallBuckets {
         long revision = number("auth/authRevision");
         long unused = AuthState.EMPTY.revision();
         if (!auth.isEmpty() || revision > unused) {
-            auth.add(AuthTable.settings(
-                    AuthState.EMPTY.withEnabled(authEnabled).withRevision(Math.max(revision, unused + 1))));
+            auth.add(AuthRows.settings(authEnabled, Math.max(revision, unused + 1)));
         }
     }
 

@@ -72,6 +72,19 @@ public final class RangeUsage {
         parts.subMap(range.from(), to).replaceAll((start, size) -> size.or(() -> countAnew(start)));
     }
 
+    /** Ends the counting of a range, unless it touches or overlaps another one. */
+    public void untrack(KeyInterval range) {
+        byte[] to = Objects.requireNonNull(range.to());
+        Map.Entry<byte[], Optional<Size>> before = parts.lowerEntry(range.from());
+        if ((before == null || before.getValue().isEmpty())
+                && Arrays.equals(parts.higherKey(range.from()), to)
+                && around(to).isEmpty()) {
+            parts.remove(range.from());
+            parts.remove(to);
+            cursors.remove(range.from());
+        }
+    }
+
     private void split(byte[] key) {
         if (parts.containsKey(key)) {
             return;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A stored part of the auth store.
  *
  * @param kind what the row contains
- * @param name name of the user or role; empty for the settings
+ * @param name identifies the row within its kind; empty for the settings and the roster
  * @param data encoded content; null if the row is to be deleted
  */
 public record AuthRow(Kind kind, String name, @Nullable ByteString data) {
@@ -18,7 +18,19 @@ public record AuthRow(Kind kind, String name, @Nullable ByteString data) {
         /** A {@code User}. */
         USER(1),
         /** A {@code Role}. */
-        ROLE(2);
+        ROLE(2),
+        /** An {@code AuthorityRecord}, by its number. */
+        AUTHORITY(3),
+        /** An {@code Invitation}, by its id. */
+        INVITATION(4),
+        /** An {@code Enrollment}, by its fingerprint. */
+        ENROLLMENT(5),
+        /** A {@code Revocation}, by its fingerprint. */
+        REVOCATION(6),
+        /** The version of the authorities and the voters' keys (8 bytes). */
+        ROSTER(7),
+        /** An {@code AuditRecord}, by its sequence number. */
+        AUDIT(8);
 
         private final int code;
 

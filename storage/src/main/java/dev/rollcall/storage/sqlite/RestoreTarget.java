@@ -25,7 +25,7 @@ final class RestoreTarget implements AutoCloseable {
 
     /** What may be in a directory without a store: the saved services of the agent, and files without data. */
     private static final Pattern KEPT = Pattern.compile(
-            "services\\.json.*|lost\\+found|LOCK|addresses|native|ballast|removed|replaced-\\d+|" + STAGING);
+            "services\\.json.*|identity|lost\\+found|LOCK|addresses|native|ballast|removed|replaced-\\d+|" + STAGING);
 
     private final Path path;
     private final Path staging;

@@ -9,6 +9,7 @@ import dev.rollcall.storage.files.PrivateFiles;
 import dev.rollcall.storage.files.Sha256;
 import dev.rollcall.storage.member.MemberRole;
 import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.row.KvRow;
 import dev.rollcall.storage.row.StateMeta;
 import java.io.IOException;
@@ -73,8 +74,9 @@ public final class SavedSnapshot {
      * @param owner the member and its cluster
      * @param members members of the new cluster; they replace those in the snapshot
      * @param revisionBump is added to the revision, and all earlier revisions are compacted; 0 for neither
+     * @param auth changes of the auth store
      */
-    public record Restore(MemberIdentity owner, List<MemberRow> members, long revisionBump) {}
+    public record Restore(MemberIdentity owner, List<MemberRow> members, long revisionBump, List<AuthRow> auth) {}
 
     /**
      * What a restore has found in the snapshot and in the data directory.
@@ -82,8 +84,11 @@ public final class SavedSnapshot {
      * @param revision of the snapshot
      * @param members size of the cluster that has saved the snapshot, or of the replaced one if that is larger
      * @param replacedRevision highest revision of the stores in the directory; 0 if there is none
+     * @param auth the auth store in the snapshot
+     * @param replacedAuth that of the store with {@code replacedRevision}; empty if there is none
      */
-    public record Found(long revision, int members, long replacedRevision) {}
+    public record Found(
+            long revision, int members, long replacedRevision, List<AuthRow> auth, List<AuthRow> replacedAuth) {}
 
     /** Chooses the settings of a restore, or refuses it. */
     @FunctionalInterface
@@ -240,12 +245,15 @@ public final class SavedSnapshot {
 
     private Found found(StateImage image, List<StateImage> replaced) {
         Optional<StateImage> latest = replaced.stream()
-                .max(Comparator.comparingLong(store -> store.meta().revision()));
+                .max(Comparator.comparingLong((StateImage store) -> store.meta().revision())
+                        .thenComparingLong(store -> store.meta().applied()));
         int members = etcd != null ? etcd.members() : members(image);
         return new Found(
                 image.meta().revision(),
                 Math.max(members, latest.map(SavedSnapshot::members).orElse(0)),
-                latest.map(store -> store.meta().revision()).orElse(0L));
+                latest.map(store -> store.meta().revision()).orElse(0L),
+                image.auth(),
+                latest.map(StateImage::auth).orElse(List.of()));
     }
 
     private static int members(StateImage image) {
@@ -263,6 +271,7 @@ public final class SavedSnapshot {
         }
         try {
             StateMeta restored = bump > 0 ? file.skipTo(meta.revision() + bump, meta) : meta;
+            file.writeAuth(settings.auth());
             file.assignTo(settings.owner().clusterId(), settings.members());
             return restored;
         } catch (SQLException e) {
@@ -314,6 +323,25 @@ public final class SavedSnapshot {
             }
             out.write(buffer, 0, read);
             left -= read;
+        }
+    }
+
+    /** Returns the members of the cluster that has saved this snapshot, if that has an authority; otherwise none. */
+    public List<MemberRow> membersOfSecureCluster() throws IOException {
+        if (etcd != null) {
+            return List.of();
+        }
+        Path scratch = createScratchDirectory();
+        try {
+            SqliteLibrary.load(scratch);
+            try (SqliteFile file = SqliteFile.openUnchanging(path)) {
+                StateImage image = StateFileImage.read(file);
+                return AuthState.EMPTY.with(image.auth()).trust().hasAuthority() ? image.members() : List.of();
+            }
+        } catch (DamagedFileException | DiskException | DataDirectoryException e) {
+            return List.of(); // the restore reports the cause
+        } finally {
+            PrivateFiles.deleteTree(scratch);
         }
     }
 }

@@ -237,7 +237,12 @@ final class StateFile implements AutoCloseable {
         for (MemberRow row : batch.members()) {
             put(StateTable.MEMBER, StateRows.columns(row));
         }
-        for (AuthRow row : batch.auth()) {
+        writeAuth(batch.auth());
+    }
+
+    /** Adds rows of the auth store to the current transaction. */
+    void writeAuth(List<AuthRow> rows) throws SQLException {
+        for (AuthRow row : rows) {
             ByteString data = row.data();
             if (data == null) {
                 delete(StateTable.AUTH, row.kind().code(), row.name());

@@ -62,7 +62,10 @@ class EtcdSnapshotTest {
         Path data = temp.resolve("member-" + ++restores);
         List<MemberRow> members = List.of(new MemberRow(1, "", MemberRole.VOTER, List.of("http://a:2380"), List.of()));
         SavedSnapshot.open(Files.write(temp.resolve("etcd.db"), content), true, progress)
-                .restore(data, false, found -> new SavedSnapshot.Restore(new MemberIdentity(7, 1), members, bump));
+                .restore(
+                        data,
+                        false,
+                        found -> new SavedSnapshot.Restore(new MemberIdentity(7, 1), members, bump, List.of()));
         return data;
     }
 

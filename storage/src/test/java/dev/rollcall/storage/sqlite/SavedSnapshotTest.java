@@ -89,7 +89,8 @@ class SavedSnapshotTest {
     void bumpedRevisionIsCompactedAndKeepsAllKeys() throws IOException {
         Path target = temp.resolve("bumped");
         MemberIdentity owner = new MemberIdentity(DiskMember.CLUSTER, 1);
-        SavedSnapshot.open(file).restore(target, false, found -> new SavedSnapshot.Restore(owner, MEMBERS, 1_000));
+        SavedSnapshot.open(file)
+                .restore(target, false, found -> new SavedSnapshot.Restore(owner, MEMBERS, 1_000, List.of()));
         RangeRequest.Builder all = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[1]))
                 .setRangeEnd(ByteString.copyFrom(new byte[1]));
@@ -120,7 +121,7 @@ class SavedSnapshotTest {
     void restoresMemberOfNewCluster() throws IOException {
         Path target = temp.resolve("made");
         StateMeta restored = SavedSnapshot.open(file)
-                .restore(target, false, found -> new SavedSnapshot.Restore(OWNER, MEMBERS, 0))
+                .restore(target, false, found -> new SavedSnapshot.Restore(OWNER, MEMBERS, 0, List.of()))
                 .state();
         try (DataDirectory directory = DataDirectory.open(target)) {
             assertFalse(directory.fresh());

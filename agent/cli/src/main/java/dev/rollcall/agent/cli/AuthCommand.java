@@ -1,29 +1,30 @@
 package dev.rollcall.agent.cli;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.cli.migrate.AuthChanges;
-import dev.rollcall.agent.storeclient.KeyRange;
 import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.client.syntax.Labels;
-import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
 import dev.rollcall.storage.api.AuthRoleGetResponse;
 import dev.rollcall.storage.api.AuthRoleRevokePermissionRequest;
+import dev.rollcall.storage.api.AuthUserDeleteRequest;
 import dev.rollcall.storage.api.AuthUserGetRequest;
 import dev.rollcall.storage.api.AuthUserGetResponse;
+import dev.rollcall.storage.api.AuthUserRevokeRoleRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
+import dev.rollcall.storage.api.Role;
+import dev.rollcall.storage.api.UserNames;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,18 +39,21 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "auth",
         description =
-                "Sets up authentication, so that only the owner of a service can change it. etcdctl manages further users and roles, and disables it.",
+                "Lists and changes users and their grants, so that only the owner of a service can change it. etcdctl manages other roles.",
         subcommands = {
             AuthCommand.Init.class,
             AuthCommand.GrantService.class,
             AuthCommand.GrantSync.class,
-            AuthCommand.GrantSite.class
+            AuthCommand.GrantSite.class,
+            AuthListCommand.class,
+            AuthCommand.RevokeService.class,
+            AuthCommand.RemoveUser.class
         },
         footer = {"", "Example: rollcall auth init && rollcall auth grant-service payments"})
 final class AuthCommand {
 
     /** Creates users and roles, and reports the files of their passwords. */
-    private abstract static class Change extends RootCommand implements AuthChanges {
+    abstract static class Change extends RootCommand implements AuthChanges {
         final List<String> lines = new ArrayList<>();
         private final JsonObject passwordFiles = new JsonObject();
 
@@ -75,7 +79,11 @@ final class AuthCommand {
 
         final void user(String name, String role) {
             Path file = passwordFile(name);
-            if (findUser(name) != null) {
+            if (name.startsWith(UserNames.HOST)) {
+                if (findUser(name) == null) {
+                    throw new CommandException("no host has joined as " + name + ": see 'rollcall agents'");
+                }
+            } else if (findUser(name) != null) {
                 lines.add("user " + name + " exists: its password is unchanged; 'etcdctl user passwd' sets another");
             } else {
                 addUser(name, PasswordFile.readOrCreate(file));
@@ -99,42 +107,26 @@ final class AuthCommand {
             change(EtcdError.ROLE_NOT_FOUND, EtcdMethod.ROLE_REVOKE_PERMISSION, revoke.build());
         }
 
-        /** Returns how the keys of a service, or of all with a prefix, begin below each directory. */
         final String keysOf(String service) {
-            if (service.matches("[a-z0-9][a-z0-9-]{0,61}\\*")) {
-                return service.substring(0, service.length() - 1);
-            }
-            if (!Labels.isName(service)) {
-                throw usage("'" + service + "' is not a service name: use letters, digits and _ . : @ -,"
-                        + " or a prefix of a-z, 0-9 and '-' with * at its end");
-            }
-            return Labels.of(service) + "/";
+            return parse("", () -> Roles.keysOf(service));
+        }
+
+        /** Creates a role or completes it, and returns its name. */
+        final String addRole(Role role) {
+            addRole(role.getName().toStringUtf8(), role.getKeyPermissionList());
+            return role.getName().toStringUtf8();
         }
 
         final void requireUser(String user) {
             boolean reserved = user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER);
             refuseIf(reserved, "the user " + user + " is reserved: name another with --for");
-            boolean valid = user.matches("[A-Za-z0-9@_][A-Za-z0-9@._-]*");
+            boolean valid = user.matches("(" + UserNames.HOST + ")?[A-Za-z0-9@_][A-Za-z0-9@._-]*");
             String advice = "give --for a name of letters, digits, '@', '.', '_' and '-'";
             refuseIf(!valid, "'" + user + "' cannot be the user of a service: " + advice);
         }
 
         final void report(JsonObject result) {
             printResult(result.put("passwordFiles", passwordFiles), String.join("\n", lines));
-        }
-
-        static Permission writable(String prefix) {
-            return prefix(Permission.Type.READWRITE, prefix);
-        }
-
-        static Permission prefix(Permission.Type type, String prefix) {
-            ByteString end = KeyRange.prefix(ByteString.copyFromUtf8(prefix)).end();
-            return key(type, prefix).toBuilder().setRangeEnd(end).build();
-        }
-
-        static Permission key(Permission.Type type, String key) {
-            ByteString bytes = ByteString.copyFromUtf8(key);
-            return Permission.newBuilder().setPermType(type).setKey(bytes).build();
         }
     }
 
@@ -151,8 +143,7 @@ final class AuthCommand {
             String voter = TokenFormats.VOTER_USER;
             addRole(ROOT, List.of());
             user(ROOT, ROOT);
-            addRole(voter, List.of(writable("rollcall/"), writable("rollcall-voters/")));
-            user(voter, voter);
+            user(voter, addRole(Roles.ofVoters()));
             change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
             lines.add("authentication is enabled; next: rollcall auth grant-service SERVICE");
             report(JsonObject.of("enabled", true));
@@ -180,7 +171,8 @@ final class AuthCommand {
         @Option(
                 names = "--for",
                 paramLabel = "USER",
-                description = "new or existing user that gets the role (default: SERVICE, without the end -*)")
+                description =
+                        "new or existing user that gets the role, or host:NAME (default: SERVICE, without the end -*)")
         private @Nullable String owner;
 
         @Override
@@ -197,33 +189,21 @@ final class AuthCommand {
         }
 
         private JsonObject grantService(String service) {
-            boolean isPrefix = service.endsWith("*");
-            String label = isPrefix ? service : Labels.of(service);
             String user = userOf(service);
-            String keys = keysOf(service);
-            List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
-            for (String kind : List.of("instances", "endpoints", "critical", "external")) {
-                permissions.add(writable("rollcall/" + kind + "/" + keys));
-            }
-            if (!isPrefix) {
-                // It confirms a mass loss.
-                permissions.add(key(Permission.Type.READWRITE, "rollcall/instances/" + label));
-            }
-            String role = "service-" + label;
-            addRole(role, permissions);
+            String role = addRole(Roles.ofService(service));
             separateAgentRecords(role);
             user(user, role);
             grantAgentRecords(user);
-            lines.add("user " + user + " may change " + service + ": start its agents with --agent-user " + user
-                    + " --agent-password-file FILE");
+            lines.add("user " + user + " may change " + service
+                    + (user.startsWith(UserNames.HOST)
+                            ? ""
+                            : ": start its agents with --agent-user " + user + " --agent-password-file FILE"));
             return JsonObject.of("user", user, "role", role);
         }
 
         /** Several users can share the role of a service, so each has a second one for the records of its agents. */
         private void grantAgentRecords(String user) {
-            String keys = "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/";
-            addRole("agents-" + user, List.of(writable(keys)));
-            grant(user, "agents-" + user);
+            grant(user, addRole(Roles.ofAgents(user)));
         }
 
         /** Stored form: a role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
@@ -254,8 +234,7 @@ final class AuthCommand {
 
         @Override
         public void run() {
-            String user = "site-" + parse("", () -> SiteDirectory.requireName(site));
-            addRole(user, List.of(prefix(Permission.Type.READ, InstanceRecord.INSTANCES)));
+            String user = addRole(Roles.ofSite(parse("", () -> SiteDirectory.requireName(site))));
             user(user, user);
             lines.add("user " + user + " may read the instances; next: rollcall token create " + user);
             report(JsonObject.of("user", user, "role", user));
@@ -287,12 +266,12 @@ final class AuthCommand {
         public void run() {
             requireUser(user);
             refuseIf(!Labels.of(cluster).equals(cluster), "--cluster takes a DNS label: use a-z, 0-9 and '-'");
-            List<Permission> permissions = new ArrayList<>(List.of(prefix(Permission.Type.READ, "rollcall/")));
-            permissions.add(writable("rollcall/imports/" + cluster + "/"));
+            List<Permission> permissions = new ArrayList<>(List.of(Roles.readsAll()));
+            permissions.add(Roles.writable("rollcall/imports/" + cluster + "/"));
             for (String service : services) {
                 String keys = service.equals("*") ? "" : keysOf(service);
-                permissions.add(writable("rollcall/instances/" + keys));
-                permissions.add(writable("rollcall/endpoints/" + keys));
+                permissions.add(Roles.writable("rollcall/instances/" + keys));
+                permissions.add(Roles.writable("rollcall/endpoints/" + keys));
             }
             String role = "sync-" + cluster;
             addRole(role, permissions);
@@ -304,6 +283,70 @@ final class AuthCommand {
                     + (services.isEmpty() ? "no service" : String.join(", ", services))
                     + ": start the sync with --user " + user + " --password-file FILE");
             report(JsonObject.of("user", user, "role", role));
+        }
+    }
+
+    @Command(
+            name = "revoke-service",
+            description =
+                    "Takes the right to change services from a user or a host. Its instances end with their leases.",
+            footer = {"", "Example: rollcall auth revoke-service orders --for host:app1"})
+    static final class RevokeService extends Change implements Runnable {
+        @Parameters(
+                paramLabel = "SERVICE",
+                arity = "1..*",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
+                description = "as they were granted")
+        private List<String> services = new ArrayList<>();
+
+        @Option(names = "--for", required = true, paramLabel = "USER", description = "a user, or host:NAME")
+        private String user = "";
+
+        @Override
+        public void run() {
+            List<String> roles = services.stream()
+                    .map(service ->
+                            parse("", () -> Roles.ofService(service)).getName().toStringUtf8())
+                    .distinct()
+                    .toList();
+            AuthUserGetResponse found = findUser(user);
+            if (found == null || !found.getRolesList().containsAll(roles)) {
+                throw new CommandException(
+                        (found == null ? "there is no user " + user : user + " was not granted all of these")
+                                + ": see 'rollcall auth list'");
+            }
+            for (String role : roles) {
+                var revoke =
+                        AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role);
+                change(EtcdError.ROLE_NOT_GRANTED, EtcdMethod.USER_REVOKE_ROLE, revoke.build());
+            }
+            printResult(
+                    JsonObject.of("user", user, "revoked", roles),
+                    "user " + user + " has lost the roles " + String.join(", ", roles));
+        }
+    }
+
+    @Command(
+            name = "remove-user",
+            description =
+                    "Deletes a user with its password and its tokens. For a host or an operator, use 'rollcall revoke'.",
+            footer = {"", "Example: rollcall auth remove-user payments"})
+    static final class RemoveUser extends Change implements Runnable {
+        @Parameters(paramLabel = "USER", description = "as 'rollcall auth list' shows it")
+        private String user = "";
+
+        @Override
+        public void run() {
+            refuseIf(user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER), "the cluster needs the user " + user);
+            if (findUser(user) == null) {
+                throw new CommandException("there is no user " + user + ": see 'rollcall auth list'");
+            }
+            change(
+                    EtcdError.USER_NOT_FOUND,
+                    EtcdMethod.USER_DELETE,
+                    AuthUserDeleteRequest.newBuilder().setName(user).build());
+            printResult(JsonObject.of("removed", user), "user " + user + " is removed");
         }
     }
 }

@@ -1,10 +1,12 @@
 package dev.rollcall.agent.cli;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.storeclient.ClientOptions;
+import dev.rollcall.agent.storeclient.KeyRange;
 import dev.rollcall.agent.storeclient.Upstream;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
@@ -19,8 +21,12 @@ import dev.rollcall.storage.api.AuthenticateResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
+import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
+import dev.rollcall.storage.api.TrustErrors;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -35,6 +41,8 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -49,14 +57,12 @@ final class BlockingEtcdClient implements AutoCloseable {
             new ClientOptions(8_000, TIMEOUT_MS, 32 * 1024 * 1024, 100, 5_000, 10_000, 5_000);
 
     private static final long CLOSE_TIMEOUT_MS = 2_000;
+    private static final int PAGE_KEYS = 1_000;
 
     /** Codes that another server of HTTP/2 causes. */
     private static final Set<Integer> OTHER_SERVER = Set.of(GrpcStatus.UNKNOWN, GrpcStatus.UNIMPLEMENTED);
 
-    private final Vertx vertx = Vertx.vertx(new VertxOptions()
-            .setEventLoopPoolSize(1)
-            .setFileSystemOptions(
-                    new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+    private final Vertx vertx = newVertx();
     private final Context loop = vertx.getOrCreateContext();
     private final Upstream upstream;
     private volatile Caller caller;
@@ -74,6 +80,23 @@ final class BlockingEtcdClient implements AutoCloseable {
         this.caOption = caOption;
     }
 
+    private static Vertx newVertx() {
+        return Vertx.vertx(new VertxOptions()
+                .setEventLoopPoolSize(1)
+                .setFileSystemOptions(
+                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+    }
+
+    /** Waits for a call that opens its own connections. */
+    static <T> T once(Function<Vertx, Future<T>> call) {
+        Vertx own = newVertx();
+        try {
+            return await(call.apply(own));
+        } finally {
+            own.close();
+        }
+    }
+
     /** Sends a request to any available endpoint. */
     <T extends Message> T call(EtcdMethod method, Message request, Parser<T> parser) {
         return await(start(upstream, method, request, parser).recover(failure -> explain(failure, endpoints)));
@@ -87,6 +110,20 @@ final class BlockingEtcdClient implements AutoCloseable {
         } catch (CommandException e) {
             throw response.cause() instanceof EtcdException error ? error : e;
         }
+    }
+
+    /** Passes all keys with a prefix to a consumer. Each page is of the revision at which it is read. */
+    void scan(String prefix, Consumer<KeyValue> consumer) {
+        RangeRequest.Builder request =
+                KeyRange.prefix(ByteString.copyFromUtf8(prefix)).request().setLimit(PAGE_KEYS);
+        RangeResponse page;
+        do {
+            page = call(EtcdMethod.RANGE, request.build(), RangeResponse.parser());
+            for (KeyValue pair : page.getKvsList()) {
+                consumer.accept(pair);
+                request.setKey(KeyRange.after(pair.getKey()));
+            }
+        } while (page.getMore());
     }
 
     /** Sets the token of later requests. */
@@ -128,7 +165,8 @@ final class BlockingEtcdClient implements AutoCloseable {
                     .toCompletableFuture()
                     .get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new CommandException(String.valueOf(response.cause().getMessage()));
+            throw new CommandException(
+                    String.valueOf(response.cause().getMessage()).replaceFirst("^rollcall: ", ""));
         } catch (TimeoutException e) {
             throw new CommandException("no response within " + TIMEOUT_MS / 1_000 + " s");
         } catch (InterruptedException e) {
@@ -198,9 +236,11 @@ final class BlockingEtcdClient implements AutoCloseable {
         String text = null;
         if (EtcdError.USER_EMPTY.matches(error)) {
             text = error.text()
-                    + ": authentication is enabled: give --user, --token, or the certificate of a user with --cert and --key";
+                    + ": authentication is enabled: run 'rollcall login', or give --user, --token, or the certificate of a user with --cert and --key";
         } else if (EtcdError.USER_NOT_FOUND.matches(error)) {
             text = error.text() + ": create it with 'rollcall auth grant-service' or 'etcdctl user add'";
+        } else if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb.Trust")) {
+            text = TrustErrors.noAuthority().text();
         } else if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
             text = "this store has no long-lived tokens: they need voters of Rollcall, not etcd";
         } else if (isUntrusted(error.text())) {

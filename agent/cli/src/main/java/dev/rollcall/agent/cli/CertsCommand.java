@@ -5,21 +5,40 @@ import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
 import dev.rollcall.agent.transport.tls.CertificateDirectory;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.registry.platform.settings.Values;
+import dev.rollcall.storage.api.AuthorityRecord;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 @Command(
         name = "certs",
-        description = "Creates certificates for a cluster.",
-        subcommands = CertsCommand.Init.class,
-        footer = {"", "Example: rollcall certs init --hosts n1,n2,n3,10.0.0.1,10.0.0.2,10.0.0.3"})
+        description =
+                "Shows or replaces the authority of a cluster that --init has founded, or creates certificates as files.",
+        subcommands = {CertsCommand.Ca.class, RotateCommand.class, CertsCommand.Init.class},
+        footer = {"", "Example: rollcall certs ca > ca.crt"})
 final class CertsCommand {
+    @Command(
+            name = "ca",
+            description =
+                    "Prints the certificate with which other programs verify the voters. During a rotation there are two.",
+            footer = {"", "Example: rollcall certs ca > ca.crt"})
+    static final class Ca extends RemoteCommand implements Runnable {
+        @Override
+        public void run() {
+            String pem = describe().getAuthoritiesList().stream()
+                    .filter(each -> !each.getRetired())
+                    .map(AuthorityRecord::getCertificate)
+                    .collect(Collectors.joining());
+            printResult(JsonObject.of("certificates", pem), pem.strip());
+        }
+    }
 
     @Command(
             name = "init",

@@ -12,7 +12,6 @@ import dev.rollcall.registry.platform.process.CommandEntry;
 import dev.rollcall.registry.platform.process.CommandHelp;
 import dev.rollcall.registry.platform.process.CommandJars;
 import dev.rollcall.registry.platform.runtime.Platform;
-import dev.rollcall.registry.platform.settings.GoDuration;
 import dev.rollcall.registry.platform.settings.Values;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -72,6 +71,11 @@ public final class Commands implements CommandEntry {
             SnapshotCommand.class,
             ImportCommand.class,
             ExportCommand.class,
+            InviteCommand.class,
+            LoginCommand.class,
+            LoginCommand.Logout.class,
+            RevokeCommand.class,
+            AuditCommand.class,
             CertsCommand.class,
             AuthCommand.class,
             TokenCommand.class,
@@ -210,9 +214,7 @@ public final class Commands implements CommandEntry {
     }
 
     private static Duration duration(String text) {
-        Duration time = text.matches("\\d{1,4}d")
-                ? Duration.ofDays(Long.parseLong(text.replace("d", "")))
-                : GoDuration.parse(text);
+        Duration time = Times.duration(text);
         if (time == null) {
             throw new CommandLine.TypeConversionException("'" + text + "' is not a time such as 500ms, 10s or 2m");
         }

@@ -78,6 +78,10 @@ final class CredentialOptions {
         }
     }
 
+    boolean isGiven() {
+        return token != null || user != null;
+    }
+
     /** Returns null if there is none. It takes precedence over a user, whose variable may be meant for etcdctl. */
     @Nullable
     String token() {

@@ -4,10 +4,12 @@ import dev.rollcall.agent.cli.doctor.AgentApi;
 import dev.rollcall.agent.cli.doctor.CheckOutcome;
 import dev.rollcall.agent.cli.doctor.Diagnosis;
 import dev.rollcall.agent.cli.doctor.Forecast;
+import dev.rollcall.agent.cli.doctor.IdentityChecks;
 import dev.rollcall.agent.cli.doctor.UpgradeGate;
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.platform.process.Version;
 import dev.rollcall.registry.platform.settings.Values;
+import dev.rollcall.storage.api.DescribeResponse;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.PrintWriter;
@@ -139,6 +141,11 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
             checks.add(agent == null ? gate.instances() : gate.instances(agent, expected));
         }
         checks.addAll(0, Diagnosis.of(api, endpoints()).checks());
+        DescribeResponse identities =
+                checks.stream().anyMatch(CheckOutcome::mayBeTransient) ? null : describeIfOperator();
+        if (identities != null) {
+            checks.add(IdentityChecks.identities(identities));
+        }
         return checks;
     }
 
@@ -182,5 +189,10 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
             all.add(forecasts.containsKey(check.name()) ? json.put("forecast", forecasts.get(check.name())) : json);
         }
         return all;
+    }
+
+    @Override
+    SavedIdentity.Scope scope() {
+        return upgrading && agent == null ? SavedIdentity.Scope.THIS_HOST : SavedIdentity.Scope.ANY;
     }
 }

@@ -205,4 +205,11 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         return "if its agent" + (agent.isEmpty() ? "" : " " + agent)
                 + " is in maintenance mode, send PUT /v1/agent/maintenance?enable=false to that agent";
     }
+
+    @Override
+    SavedIdentity.Scope scope() {
+        return id != null || (service != null && service.contains("/"))
+                ? SavedIdentity.Scope.ANY
+                : SavedIdentity.Scope.THIS_HOST;
+    }
 }

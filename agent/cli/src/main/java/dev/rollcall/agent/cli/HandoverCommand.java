@@ -48,4 +48,9 @@ final class HandoverCommand extends RemoteCommand implements Runnable {
         out().flush();
         result.texts("warnings").forEach(this::report);
     }
+
+    @Override
+    SavedIdentity.Scope scope() {
+        return SavedIdentity.Scope.THIS_HOST;
+    }
 }

@@ -51,4 +51,9 @@ abstract class LastingCommand extends RemoteCommand implements Callable<Integer>
             }
         }
     }
+
+    @Override
+    SavedIdentity.Scope scope() {
+        return SavedIdentity.Scope.NONE;
+    }
 }

@@ -210,7 +210,7 @@ final class MemberCommand {
         }
     }
 
-    private static List<Member> list(BlockingEtcdClient calls) {
+    static List<Member> list(BlockingEtcdClient calls) {
         var request = MemberListRequest.newBuilder().setLinearizable(true);
         return calls.call(EtcdMethod.MEMBER_LIST, request.build(), MemberListResponse.parser())
                 .getMembersList();

@@ -30,4 +30,9 @@ final class ReloadCommand extends RemoteCommand implements Runnable {
                 .toList();
         printResult(result.source(), lines.isEmpty() ? "no service has changed" : String.join("\n", lines));
     }
+
+    @Override
+    SavedIdentity.Scope scope() {
+        return SavedIdentity.Scope.THIS_HOST;
+    }
 }

@@ -7,6 +7,8 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.storage.api.DescribeRequest;
+import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -28,7 +30,7 @@ public abstract class RemoteCommand extends BaseCommand {
             names = "--endpoints",
             paramLabel = "URL,..",
             description = "agents to connect to; the first available one is used (default: $ROLLCALL_ENDPOINTS,"
-                    + " else $ETCDCTL_ENDPOINTS, else ${DEFAULT-VALUE})")
+                    + " else $ETCDCTL_ENDPOINTS, else those of 'rollcall login', else ${DEFAULT-VALUE})")
     private String endpoints = Commands.DEFAULT_ENDPOINT;
 
     @Option(
@@ -50,6 +52,30 @@ public abstract class RemoteCommand extends BaseCommand {
     private boolean loggedIn;
     private @Nullable String token;
 
+    private @Nullable SavedIdentity identity;
+    private boolean searched;
+
+    SavedIdentity.Scope scope() {
+        return SavedIdentity.Scope.ANY;
+    }
+
+    /** Returns null if the command connects without one. */
+    final synchronized @Nullable SavedIdentity identity() {
+        if (!searched && !tls.isGiven()) {
+            boolean given = !endpoints.equals(Commands.DEFAULT_ENDPOINT)
+                    || spec().commandLine().getParseResult().hasMatchedOption("--endpoints")
+                    || !(variable("ROLLCALL_ENDPOINTS") + variable("ETCDCTL_ENDPOINTS")).isBlank();
+            // A token or a password may be meant for the agent on this host.
+            SavedIdentity.Scope scope = scope() == SavedIdentity.Scope.ANY && credentials.isGiven()
+                    ? SavedIdentity.Scope.THIS_HOST
+                    : scope();
+            identity = SavedIdentity.find(
+                    Commands.environment(spec()), scope, parse("", () -> tls.parse(endpoints)), given);
+        }
+        searched = true;
+        return identity;
+    }
+
     /** The user of a command that was given none; null for none. */
     CredentialOptions.@Nullable Login defaultLogin() {
         return null;
@@ -61,7 +87,7 @@ public abstract class RemoteCommand extends BaseCommand {
             try {
                 String given = credentials.token();
                 login = login != null || given != null ? login : credentials.login();
-                token = given != null ? given : logIn(login == null ? defaultLogin() : login);
+                token = given != null ? given : logIn(login == null && identity() == null ? defaultLogin() : login);
                 loggedIn = true;
             } catch (IllegalArgumentException e) {
                 throw usage(String.valueOf(e.getMessage()));
@@ -93,6 +119,10 @@ public abstract class RemoteCommand extends BaseCommand {
 
     /** The endpoints. An invalid one is a usage error. */
     protected final List<StoreEndpoint> endpoints() {
+        SavedIdentity saved = identity();
+        if (saved != null) {
+            return saved.endpoints();
+        }
         List<StoreEndpoint> all = parse("", () -> tls.parse(endpoints));
         // A variable may be meant for another cluster. An agent on this host may lead to members with TLS.
         boolean wantsTls =
@@ -104,7 +134,8 @@ public abstract class RemoteCommand extends BaseCommand {
 
     /** Certificates for endpoints with TLS; null to trust the authorities of the system. */
     protected final @Nullable TlsCredentials tls() {
-        return tls.credentials();
+        SavedIdentity saved = identity();
+        return saved == null ? tls.credentials() : saved.credentials();
     }
 
     /** A login needs a quorum, but many requests over HTTP need neither. */
@@ -135,6 +166,21 @@ public abstract class RemoteCommand extends BaseCommand {
         try (BlockingEtcdClient calls = etcdClient()) {
             return calls.call(method, request, parser);
         }
+    }
+
+    /** Returns the authorities, invitations and keys of the cluster; null unless this command has the key of an operator. */
+    final @Nullable DescribeResponse describeIfOperator() {
+        SavedIdentity saved = identity();
+        try {
+            return saved != null && saved.isOperator() ? describe() : null;
+        } catch (CommandException e) {
+            report("the identities are not shown: " + e.getMessage());
+            return null;
+        }
+    }
+
+    final DescribeResponse describe() {
+        return send(EtcdMethod.DESCRIBE, DescribeRequest.getDefaultInstance(), DescribeResponse.parser());
     }
 
     protected final boolean json() {

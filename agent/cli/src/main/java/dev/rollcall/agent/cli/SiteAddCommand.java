@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.rollcall.agent.cli.http.LinkProblems;
 import dev.rollcall.agent.storeclient.KeyRange;
 import dev.rollcall.agent.storeclient.TxnParts;
+import dev.rollcall.agent.storeclient.identity.InvitationLine;
+import dev.rollcall.agent.storeclient.identity.TrustClient;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.JsonReader;
@@ -14,6 +17,10 @@ import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.platform.process.Interruption;
 import dev.rollcall.registry.platform.settings.Values;
+import dev.rollcall.storage.api.CertificateResponse;
+import dev.rollcall.storage.api.EnrollRequest;
+import dev.rollcall.storage.api.HolderKind;
+import dev.rollcall.storage.api.InvitationText;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,9 +29,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,7 +51,11 @@ final class SiteAddCommand extends SiteCommand.Change {
     /** A large copy can take longer, as long as its importer reports progress. */
     private static final int MAX_POLLS = 600;
 
-    @Option(names = "--join", required = true, paramLabel = "URL,..", description = "client addresses of its members")
+    @Option(
+            names = "--join",
+            required = true,
+            paramLabel = "INVITATION|URL,..",
+            description = "the line of 'rollcall invite --site' at the other site, or client addresses of its members")
     private String join = "";
 
     @Option(
@@ -88,14 +101,14 @@ final class SiteAddCommand extends SiteCommand.Change {
     }
 
     private void add(JsonReader sites) {
-        SiteLink link = parse("", this::link);
-        String definition = parse("", link::encode);
         boolean isOwn = site.equals(sites.text("site"));
         refuseIf(isOwn, site + " is this site: choose another name, or rename this one with 'rollcall site name'");
         String previous = get(SiteLink.DEFINITIONS + site);
         if (previous.isEmpty() && sites.children("links").size() >= SiteDirectory.MAX_LINKS) {
             throw new CommandException("a cluster has at most " + SiteDirectory.MAX_LINKS + " links: remove one");
         }
+        SiteLink link = parse("", InvitationLine.isOne(join) ? this::linkByInvitation : this::link);
+        String definition = parse("", link::encode);
         String state = get(SiteDirectory.LINKS + site);
         JsonObject connecting = LinkState.connecting(System.currentTimeMillis()).encode();
         state = state.isEmpty() ? connecting.encode() : state;
@@ -128,7 +141,7 @@ final class SiteAddCommand extends SiteCommand.Change {
                     .limit(MAX_REPORTED)
                     .forEach(service -> report(service + " has no instance at " + site + ": check its name"));
         }
-        if ((tokenFile != null || user != null || key != null)
+        if ((tokenFile != null || user != null || link.secrets().containsKey("key"))
                 && !agentHttp().get("/v1/agent", null).flag("authentication")) {
             report("any client of this cluster can read the secrets of the link: see 'rollcall auth init'");
         }
@@ -167,12 +180,37 @@ final class SiteAddCommand extends SiteCommand.Change {
         List<StoreEndpoint> endpoints = tls.parse(join);
         boolean encrypted = endpoints.stream().allMatch(StoreEndpoint::tls);
         refuseIf(!tls.paths().isEmpty() && !encrypted, "certificates need https in --join");
+        return link(endpoints, secrets);
+    }
+
+    private SiteLink link(List<StoreEndpoint> endpoints, Map<String, String> secrets) {
         List<String> labels = services.stream()
                 .map(name -> Labels.of(Labels.requireName("service", name.strip())))
                 .distinct()
                 .toList();
         return new SiteLink(
                 endpoints.stream().map(StoreEndpoint::toString).toList(), labels, expireAfter, secrets, force);
+    }
+
+    /** Any voter of this site may follow the other one, so the key is stored with the link. */
+    private SiteLink linkByInvitation() {
+        refuseIf(
+                Stream.of(tokenFile, user, passwordFile, ca, certificate, key).anyMatch(Objects::nonNull),
+                "an invitation needs no other --join option");
+        InvitationText invitation = InvitationLine.parse(join);
+        refuseIf(
+                invitation.getKind() != HolderKind.SITE,
+                "this invitation is not for a site: use one of 'rollcall invite --site NAME'");
+        List<StoreEndpoint> voters = InvitationLine.voters(invitation);
+        // A wrong option must not use the invitation up.
+        var unused = link(voters, Map.of()).encode();
+        HolderKey own = HolderKey.create();
+        CertificateResponse enrolled =
+                BlockingEtcdClient.once(vertx -> TrustClient.of(vertx, invitation, List.of(), own)
+                        .enroll(EnrollRequest.newBuilder().setInvitation(invitation)));
+        return link(
+                voters,
+                Map.of("key", own.pem(), "authorities", enrolled.getRoster().getAuthorities()));
     }
 
     private static String pem(String file) {

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.registry.platform.settings.GoDuration;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -8,6 +10,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -54,5 +57,17 @@ final class Times {
         } catch (DateTimeException otherFormat) {
             return time;
         }
+    }
+
+    /** Parses a duration of Go, or a number of days. Returns null for any other text. */
+    static @Nullable Duration duration(String text) {
+        return text.matches("\\d{1,6}d")
+                ? Duration.ofDays(Long.parseLong(text.replace("d", "")))
+                : GoDuration.parse(text);
+    }
+
+    /** Formats a time as RFC 3339, in whole seconds. */
+    static String utc(long epochMs) {
+        return Instant.ofEpochMilli(epochMs).truncatedTo(ChronoUnit.SECONDS).toString();
     }
 }

@@ -68,6 +68,10 @@ final class TlsOptions {
         this.skipVerification = skipVerification;
     }
 
+    boolean isGiven() {
+        return ca != null || certificate != null || key != null || skipVerification;
+    }
+
     /** Adds https to endpoints without a scheme if TLS is wanted, as {@code etcdctl} does. */
     List<StoreEndpoint> parse(String endpoints) {
         boolean tls = !plainText || skipVerification || ca != null || certificate != null;

@@ -1,19 +1,23 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.call.TokenFormats;
-import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.AccessToken;
+import dev.rollcall.storage.api.AuthUserAddRequest;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.TokenCreateRequest;
 import dev.rollcall.storage.api.TokenCreateResponse;
 import dev.rollcall.storage.api.TokenListRequest;
 import dev.rollcall.storage.api.TokenListResponse;
 import dev.rollcall.storage.api.TokenRevokeRequest;
 import dev.rollcall.storage.api.TokenRevokeResponse;
+import dev.rollcall.storage.api.UserAddOptions;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -34,20 +38,16 @@ final class TokenCommand {
                 .put("id", token.getId())
                 .put("user", token.getUser())
                 .put("description", token.getDescription())
-                .put("created", time(token.getCreatedMs()))
-                .put("expires", token.getExpiresMs() == 0 ? null : time(token.getExpiresMs()));
-    }
-
-    private static String time(long epochMs) {
-        return Instant.ofEpochMilli(epochMs).truncatedTo(ChronoUnit.SECONDS).toString();
+                .put("created", Times.utc(token.getCreatedMs()))
+                .put("expires", token.getExpiresMs() == 0 ? null : Times.utc(token.getExpiresMs()));
     }
 
     @Command(
             name = "create",
             description = "Creates a token with the permissions of a user, and prints it. It cannot be shown again.",
             footer = {"", "Example: rollcall token create payments --ttl 2160h --description 'deploy job'"})
-    static final class Create extends RootCommand implements Runnable {
-        @Parameters(paramLabel = "USER", description = "an existing user")
+    static final class Create extends AuthCommand.Change implements Runnable {
+        @Parameters(paramLabel = "USER", description = "an existing user, or a new one with --services or --lookups")
         private String user = "";
 
         @Option(
@@ -59,6 +59,19 @@ final class TokenCommand {
         @Option(names = "--description", paramLabel = "TEXT", description = "what it is for, as 'token list' shows it")
         private String description = "";
 
+        @Option(
+                names = "--services",
+                paramLabel = "NAME,..",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
+                hideParamSyntax = true,
+                description =
+                        "lets the user change these services first, and creates it without a password if it is new")
+        private List<String> services = new ArrayList<>();
+
+        @Option(names = "--lookups", description = "the same for a user that only looks up, such as a gateway")
+        private boolean lookups;
+
         @Override
         public void run() {
             TokenCreateRequest request = TokenCreateRequest.newBuilder()
@@ -66,14 +79,29 @@ final class TokenCommand {
                     .setDescription(description)
                     .setTtlSeconds(ttl == null ? 0 : seconds(ttl))
                     .build();
+            if (lookups || !services.isEmpty()) {
+                grantFirst();
+            }
             TokenCreateResponse created = send(EtcdMethod.TOKEN_CREATE, request, TokenCreateResponse.parser());
             printResult(encode(created.getToken()).put("token", created.getSecret()), created.getSecret());
         }
 
+        private void grantFirst() {
+            requireUser(user);
+            List<Role> roles = services.isEmpty()
+                    ? List.of(Roles.ofReaders())
+                    : services.stream()
+                            .map(service -> parse("--services: ", () -> Roles.ofService(service.strip())))
+                            .toList();
+            var add = AuthUserAddRequest.newBuilder()
+                    .setName(user)
+                    .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
+            change(EtcdError.USER_EXISTS, EtcdMethod.USER_ADD, add.build());
+            roles.forEach(role -> grant(user, addRole(role)));
+        }
+
         private long seconds(String text) {
-            Duration time = text.matches("\\d{1,6}d")
-                    ? Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)))
-                    : GoDuration.parse(text);
+            Duration time = Times.duration(text);
             if (time == null || time.toSeconds() < 1) {
                 throw usage("--ttl '" + text
                         + "' is not a time of at least 1s: use a number with a unit, such as 90m, 12h or 30d");
@@ -98,9 +126,14 @@ final class TokenCommand {
             Table table = new Table("ID", "USER", "CREATED", "EXPIRES", "DESCRIPTION");
             for (AccessToken token : tokens) {
                 long expiresMs = token.getExpiresMs();
-                String end = expiresMs <= System.currentTimeMillis() ? "expired" : time(expiresMs);
+                String end = expiresMs <= System.currentTimeMillis() ? "expired" : Times.utc(expiresMs);
                 String expires = expiresMs == 0 ? "never" : end;
-                table.row(token.getId(), token.getUser(), time(token.getCreatedMs()), expires, token.getDescription());
+                table.row(
+                        token.getId(),
+                        token.getUser(),
+                        Times.utc(token.getCreatedMs()),
+                        expires,
+                        token.getDescription());
             }
             List<JsonObject> encoded = tokens.stream().map(TokenCommand::encode).toList();
             printResult(JsonObject.of("tokens", encoded), table.text());

@@ -10,6 +10,10 @@ import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.config.ConfiguredRole;
 import dev.rollcall.agent.server.config.OpenFileLimit;
 import dev.rollcall.agent.server.config.flags.Flag;
+import dev.rollcall.agent.server.identity.HostCalls;
+import dev.rollcall.agent.server.identity.Joining;
+import dev.rollcall.agent.server.identity.Renewals;
+import dev.rollcall.agent.server.identity.Strangers;
 import dev.rollcall.agent.server.join.ClusterDiscovery;
 import dev.rollcall.agent.server.log.MonitorRoute;
 import dev.rollcall.agent.server.log.ProcessLog;
@@ -118,6 +122,7 @@ public final class Agent {
     private final WebPageRoutes page;
     private final Reloader reloader;
     private volatile long outageTimer = -1;
+    private volatile @Nullable Renewals renewals;
     /** Set when the start is complete, so that shutdown has to deregister services and close components. */
     private volatile @Nullable Components serving;
 
@@ -232,7 +237,7 @@ public final class Agent {
         StatusProbes probes = new StatusProbes(
                 vertx,
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding(),
-                connection -> OwnUsers.atMember(connection, role, config.auth().agent()));
+                connection -> OwnUsers.atMember(connection, role, config));
         Discovery discovery = new Discovery(vertx, config, metrics, dns, ownAddresses, role, probes, connections.max());
         Backend own = discovery.ownBackend();
         FirstList firstList = new FirstList(vertx, discovery.table());
@@ -262,7 +267,7 @@ public final class Agent {
             if (role != ConfiguredRole.CLIENT) {
                 DataDirectory.check(config.storage().dataDir()); // before this agent joins a cluster
             }
-            AgentConfig complete = ClusterDiscovery.complete(config);
+            AgentConfig complete = ClusterDiscovery.complete(Joining.complete(config));
             Agent agent = FirstStart.await(complete.member()) instanceof FirstStart.Join join
                     ? new Agent(complete.joining(join.endpoints()), join.voteMissing())
                     : new Agent(complete, role == ConfiguredRole.VOTER);
@@ -344,10 +349,11 @@ public final class Agent {
         AgentRole role = created.role();
         Discovery discovery = created.discovery();
         await(role.start());
+        keepIdentity(role);
         GrpcMetrics calls = new GrpcMetrics(metrics);
         int maxBytes = config.limits().maxRequestBytes();
         Backend observed = discovery.gate().storeRefusals().noteFailures(role.backend());
-        GatewayRoutes gateway = new GatewayRoutes(observed, maxBytes, calls, connections);
+        GatewayRoutes gateway = new GatewayRoutes(HostCalls.of(config, observed), maxBytes, calls, connections);
         metrics.gauge("rollcall_gateway_bytes", gateway::heldBytes)
                 .help("Memory of requests and responses of etcd's JSON gateway, without those of streams.");
         DiagnosticsRoutes diagnostics =
@@ -357,8 +363,11 @@ public final class Agent {
                 ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
-        Backend guarded = discovery.guard(role.backend());
-        gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, discovery::addServices));
+        Backend guarded = HostCalls.of(config, discovery.guard(role.backend()));
+        gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, services -> {
+            discovery.addServices(services);
+            strangers(created).guard(services);
+        }));
         discovery.start();
         listed.start(discovery.instances());
         pidFile().ifPresent(file -> drainOnSignal(discovery, file));
@@ -377,6 +386,23 @@ public final class Agent {
             }
         });
         vertx.runOnContext(v -> announceReady(created, progressTimer));
+    }
+
+    private Strangers strangers(Components created) {
+        return new Strangers(config, created.discovery().gate()::isAuthenticationEnabled, created.role()::isEnrolled);
+    }
+
+    private void keepIdentity(AgentRole role) {
+        AgentConfig.Enrolled enrolled = config.enrolled();
+        if (enrolled != null) {
+            Renewals own =
+                    new Renewals(vertx, config, enrolled, role.ownBackend(), role::crowd, role::foundingObstacle);
+            if (enrolled.founds() && role instanceof VoterRole voter && voter.isAlone()) {
+                own.found();
+            }
+            own.start();
+            renewals = own;
+        }
     }
 
     private void tellSupervisors() {
@@ -437,7 +463,7 @@ public final class Agent {
             Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
         Router router = Router.router(vertx);
         MemberList members = new MemberList(created.discovery().ownBackend(), created.probes());
-        RouteGuard guard = new RouteGuard(created.discovery().gate());
+        RouteGuard guard = new RouteGuard(created.discovery().gate(), strangers(created));
         OperatorRoutes.mount(vertx, router, config.hostNames(), guard::mountOn, created.health(), metrics, members);
         created.discovery().mountOn(router);
         diagnostics.mountOn(router);
@@ -458,6 +484,7 @@ public final class Agent {
         systemd.stopping();
         readyFile.stopping();
         vertx.cancelTimer(outageTimer);
+        Optional.ofNullable(renewals).ifPresent(Renewals::stop);
         // A removed member cannot write; the leases of its services expire.
         ShutdownSteps steps = new ShutdownSteps(
                 isRemoved() ? Duration.ZERO : config.discovery().drainDelay());

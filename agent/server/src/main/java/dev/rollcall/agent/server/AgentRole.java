@@ -30,6 +30,16 @@ public interface AgentRole extends BackendHealth.Role {
         return null;
     }
 
+    /** Whether the store in this process has enrolled a key. */
+    default boolean isEnrolled(String fingerprint) {
+        return false;
+    }
+
+    /** Returns why the member in this process cannot propose the creation of an authority now; null if it can. */
+    default @Nullable String foundingObstacle() {
+        return null;
+    }
+
     /** Adds the credentials of a user to a backend; null for none. */
     static Backend as(AgentConfig.@Nullable Credentials user, Backend backend) {
         return user == null ? backend : new AuthenticatedBackend(backend, user.user(), user.passwords(), user.source());

@@ -121,7 +121,7 @@ final class AutoRole implements AgentRole {
         // Above the choice of the member, so that waiting locks and observers continue when it changes.
         this.backend = new ConcurrencyBackend(vertx, new CurrentBackend(client.backend()));
         this.ownBackend = new ConcurrencyBackend(vertx, new CurrentBackend(client.ownBackend()));
-        this.asAgent = OwnUsers.agent(this, config.auth().agent());
+        this.asAgent = OwnUsers.agent(this, config);
         this.loop = new VertxEventLoop(vertx);
         this.store = new EtcdClient(vertx, asAgent);
         thread.setDaemon(true);
@@ -432,6 +432,11 @@ final class AutoRole implements AgentRole {
     @Override
     public @Nullable Boolean requiresAuthentication() {
         return current().requiresAuthentication();
+    }
+
+    @Override
+    public boolean isEnrolled(String fingerprint) {
+        return current().isEnrolled(fingerprint);
     }
 
     @Override

@@ -10,7 +10,6 @@ import dev.rollcall.agent.transport.server.ClientConnections;
 import dev.rollcall.agent.transport.server.GrpcServer;
 import dev.rollcall.agent.transport.server.ReadinessGate;
 import dev.rollcall.agent.transport.server.ServerTls;
-import dev.rollcall.agent.transport.tls.CertificateNames;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.Future;
@@ -73,7 +72,12 @@ final class ClientPorts {
         Map<SocketAddress, Set<Boolean>> encryption = new LinkedHashMap<>();
         for (HttpUrl url : urls) {
             SocketAddress address = SocketAddress.inetSocketAddress(url.port(), url.host());
-            encryption.computeIfAbsent(address, at -> new HashSet<>()).add(url.tls());
+            Set<Boolean> served = encryption.computeIfAbsent(address, at -> new HashSet<>());
+            served.add(url.tls());
+            // Enrolled agents reach a voter only with TLS.
+            if (flag == Flag.LISTEN_CLIENT_URLS && config.tls().peers() != null && config.enrolled() != null) {
+                served.add(true);
+            }
         }
         for (Set<Boolean> served : List.of(Set.of(false), Set.of(true), Set.of(false, true))) {
             List<SocketAddress> addresses = encryption.entrySet().stream()
@@ -122,7 +126,8 @@ final class ClientPorts {
         return new ServerTls(
                 credentials::serverContext,
                 plainText,
-                certificate -> config.tls().userNames() ? CertificateNames.commonName(certificate) : null,
+                credentials.isOfCluster(),
+                config.tls()::clientName,
                 credentials::closeWhenRevoked,
                 ServerTls.HANDSHAKE_TIMEOUT_MS);
     }

@@ -52,16 +52,19 @@ public record ClientRole(
                 ClientOptions.DEFAULT.withTls(config.tls().members()).forForwarding();
         Upstream upstream = new Upstream(vertx, known, options, new Random());
         // The guard shares the token of the member list, so that a failover needs no login.
-        Backend asAgent = AgentRole.as(config.auth().agent(), upstream);
+        boolean enrolled = config.enrolled() != null;
+        Backend asAgent = enrolled
+                ? OwnUsers.named(upstream, config)
+                : AgentRole.as(config.auth().agent(), upstream);
         AuthenticatedBackend login = asAgent instanceof AuthenticatedBackend user ? user : null;
         StoreGuard guard = new StoreGuard(
                 vertx,
                 upstream,
                 known,
-                to -> login == null ? to : login.via(to),
+                to -> enrolled ? OwnUsers.named(to, config) : login == null ? to : login.via(to),
                 SavedAuthentication.ifEnabled(config));
         upstream.admitBy(guard);
-        MemberDiscovery members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf);
+        MemberDiscovery members = new MemberDiscovery(vertx, upstream, asAgent, guard, isSelf, enrolled);
         // A member closes a connection whose responses are not read in time, which clients can cause.
         Backend ofClients = upstream.fork();
         Backend backend =

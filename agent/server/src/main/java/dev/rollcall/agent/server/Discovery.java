@@ -144,12 +144,16 @@ public final class Discovery {
 
         boolean mayHoldStore = config.identity().role() != ConfiguredRole.CLIENT;
 
-        OwnUsers users = OwnUsers.of(role, config.auth(), mayHoldStore);
+        OwnUsers users = OwnUsers.of(role, config, mayHoldStore);
         AgentUsers ofAgent = users.users();
         this.own = ofAgent.agent();
-        boolean userNames = config.tls().userNames();
+
         AccessPolicy policy = new AccessPolicy(
-                config.auth().anonymous(), users.lendsAgent(), config.auth().readPermission(), userNames);
+                config.auth().anonymous(),
+                users.lendsAgent(),
+                config.auth().readPermission(),
+                config.tls()::clientName,
+                config.hostUser());
         this.gate = new Gate(vertx, policy, ofAgent, metrics);
         this.capacity = new RegistryCapacity(
                 agentId, role::holdsStore, () -> registry().table().all());

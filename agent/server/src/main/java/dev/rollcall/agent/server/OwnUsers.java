@@ -15,6 +15,7 @@ import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.EtcdError;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,22 +32,30 @@ record OwnUsers(
         @Nullable Backend lookups,
         Supplier<@Nullable String> lookupToken,
         KvRoutes.Stores consul) {
-    private static final Caller VOTER =
-            new Caller(Caller.Kind.AGENT, Caller.AGENT.address(), null, TokenFormats.VOTER_USER);
 
-    static OwnUsers of(AgentRole role, AgentConfig.Auth config, boolean mayHoldStore) {
+    static OwnUsers of(AgentRole role, AgentConfig whole, boolean mayHoldStore) {
+        AgentConfig.Auth config = whole.auth();
         AgentConfig.Credentials user = config.agent();
         // A client agent without a user has no permissions to lend, and the store says so.
         boolean lends = user == null ? !mayHoldStore : !user.user().equals(TokenFormats.VOTER_USER);
-        Backend agent = agent(role, user);
+        Backend agent = agent(role, whole);
         Backend reader = config.reader() == null ? null : AgentRole.as(config.reader(), role.ownBackend());
-        AuthenticationState state =
-                new AuthenticationState(user != null || Boolean.TRUE.equals(role.requiresAuthentication()));
-        Backend observed = state.observe(agent, role::isPublished, role::requiresAuthentication, () -> token(agent));
-        AgentUsers users = new AgentUsers(
-                state, user == null ? TokenFormats.VOTER_USER : user.user(), observed, reader, role.backend());
+        AuthenticationState state = new AuthenticationState(
+                user != null || whole.enrolled() != null || Boolean.TRUE.equals(role.requiresAuthentication()));
+        String host = whole.hostUser();
+        AgentConfig.Enrolled enrolled = whole.enrolled();
+        // An enrolled agent needs no login, so its calls do not tell whether the store requires one.
+        Supplier<@Nullable Boolean> known = enrolled == null
+                ? role::requiresAuthentication
+                : () -> Objects.requireNonNullElse(
+                        role.requiresAuthentication(),
+                        !enrolled.identity().roster().getWithoutAuthentication());
+        Backend observed = state.observe(agent, role::isPublished, known, () -> token(agent));
+        AgentUsers users = new AgentUsers(state, ownName(whole), observed, reader, role.backend());
         EitherUser lookups = reader == null ? null : new EitherUser(observed, reader);
-        Backend anonymous = AgentRole.as(config.reader() == null && lends ? user : config.reader(), role.backend());
+        Backend anonymous = host != null && config.reader() == null
+                ? new TokenBackend(role.backend(), new Caller(Caller.Kind.CLIENT, "", null, host))
+                : AgentRole.as(config.reader() == null && lends ? user : config.reader(), role.backend());
         List<Backend> own = reader == null ? List.of(agent) : List.of(agent, reader);
         KvRoutes.Stores consul = new KvRoutes.Stores(role.backend(), anonymous, reader != null, own);
         return new OwnUsers(
@@ -57,13 +66,29 @@ record OwnUsers(
         return backend instanceof AuthenticatedBackend login ? login.token() : null;
     }
 
-    /** A member is trusted, so that a voter needs no password. The name does not leave this process. */
-    static Backend agent(AgentRole role, AgentConfig.@Nullable Credentials user) {
-        return user == null ? new TokenBackend(role.ownBackend(), VOTER) : atMember(role.ownBackend(), role, user);
+    private static String ownName(AgentConfig config) {
+        return Objects.requireNonNullElse(config.agentUser(), TokenFormats.VOTER_USER);
+    }
+
+    /** Returns a backend whose calls name the user of this agent. Only its own member believes that, unless its key is enrolled. */
+    static Backend named(Backend backend, AgentConfig config) {
+        return new TokenBackend(backend, Caller.agentAs(ownName(config)));
+    }
+
+    /** A member is trusted, so that a voter needs no password. */
+    static Backend agent(AgentRole role, AgentConfig config) {
+        return config.auth().agent() == null
+                ? named(role.ownBackend(), config)
+                : atMember(role.ownBackend(), role, config);
     }
 
     /** Adds the credentials of this agent to a connection to one member. A voter without a password gets a token from its own member. */
-    static Backend atMember(Backend connection, AgentRole role, AgentConfig.@Nullable Credentials user) {
+    static Backend atMember(Backend connection, AgentRole role, AgentConfig config) {
+        // While a cluster moves to its authority, some members accept no key yet.
+        if (config.enrolled() != null && !config.enrolled().moves()) {
+            return named(connection, config);
+        }
+        AgentConfig.Credentials user = config.auth().agent();
         AuthenticatedBackend login = role.login();
         if (user != null) {
             return login == null ? AgentRole.as(user, connection) : login.via(connection);
@@ -73,7 +98,7 @@ record OwnUsers(
                 return connection.unary(method, request, context);
             }
             Future<byte[]> token = role.holdsStore()
-                    ? agent(role, null).unary(method, request, context)
+                    ? agent(role, config).unary(method, request, context)
                     : Future.failedFuture("no member");
             return token.recover(cause -> Future.failedFuture(EtcdError.USER_EMPTY.exception()));
         });

@@ -50,6 +50,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.Router;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -122,10 +123,10 @@ final class RemoteOperations {
                 new TimedStore(loop, stores.own()), () -> role.holdsStore() || history.isRecorder(), history::offer);
         history.whileRecorder(elected -> deletions.start(), () -> {});
         this.sites = importers(loop, stores.own(), table.sites());
-        AgentConfig.Credentials user = config.auth().agent();
+        String user = Objects.requireNonNullElse(config.agentUser(), "");
         String zone = config.discovery().zone();
         Supplier<String> roleName = () -> role.holdsStore() ? "voter" : "client";
-        Presence.Self listed = new Presence.Self(user == null ? "" : user.user(), zone, Version.ROLLCALL, roleName);
+        Presence.Self listed = new Presence.Self(user, zone, Version.ROLLCALL, roleName);
         this.presence = services.newPresence(table.uses(), table::expireUses, listed);
         String agent = config.identity().agentId();
         InstanceRequests requests =

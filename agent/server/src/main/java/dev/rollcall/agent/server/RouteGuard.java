@@ -1,6 +1,7 @@
 package dev.rollcall.agent.server;
 
 import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.server.identity.Strangers;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
@@ -13,7 +14,7 @@ import java.util.List;
  * Refuses strangers before any route gets their requests, so that a new route is protected without doing anything. The routes of
  * health, version and metrics precede it.
  */
-record RouteGuard(Gate gate) {
+record RouteGuard(Gate gate, Strangers strangers) {
     /**
      * The paths that it lets pass, with all below them. The files of the web page contain no data. The store checks each call of
      * etcd's API, which has the login, and of Consul's keys and sessions.
@@ -22,6 +23,7 @@ record RouteGuard(Gate gate) {
             List.of("/livez", "/readyz", "/ui", "/v3", "/v3beta", "/v1/kv", "/v1/txn", "/v1/session");
 
     void mountOn(Router router) {
+        strangers.mountOn(router);
         // The only API that takes a password in each request.
         router.route("/eureka/*").handler(context -> gate.logIn(ApiRequest.of(context), !reads(context)));
         router.route().handler(this::check);

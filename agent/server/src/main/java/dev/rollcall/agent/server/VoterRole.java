@@ -3,6 +3,7 @@ package dev.rollcall.agent.server;
 import dev.rollcall.agent.server.backup.BackupConfig;
 import dev.rollcall.agent.server.backup.Backups;
 import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.flags.OpenListeners;
 import dev.rollcall.agent.server.log.ProcessLog;
 import dev.rollcall.agent.store.EtcdMetrics;
 import dev.rollcall.agent.store.Member;
@@ -29,10 +30,15 @@ import dev.rollcall.registry.platform.heap.HeapPool.Part;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.heap.PauseLimit;
 import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.storage.apply.CommandKind;
+import dev.rollcall.storage.auth.TrustState;
 import dev.rollcall.storage.member.MemberRow;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -86,7 +92,12 @@ final class VoterRole implements AgentRole {
                 Fatal.halt(() -> ProcessLog.halt(1)),
                 events(metrics, exitRemoved),
                 recovery);
+        requireSameTrust();
         new LastStart(config.member(), System.getenv()).save();
+        config.tls()
+                .all()
+                .forEach(tls ->
+                        tls.followRevocations(key -> trust().revocations().containsKey(key)));
         this.backend = new MemberBackend(
                 vertx,
                 new MemberComponents(
@@ -127,6 +138,52 @@ final class VoterRole implements AgentRole {
                         "Times in the last 10 minutes that this member, as the leader, sent no heartbeat for two intervals.");
         metrics.gauge("rollcall_heap_pool_free_bytes", pool::freeBytes)
                 .help("Memory that the lasting data of this member may still take.");
+    }
+
+    private TrustState trust() {
+        return member.state().auth().state().trust();
+    }
+
+    /** Refuses a start whose flags would weaken what the store has. */
+    private void requireSameTrust() {
+        AgentConfig.Enrolled enrolled = config.enrolled();
+        Path data = config.storage().dataDir();
+        if (enrolled == null
+                && trust().voters().stream()
+                        .anyMatch(voter ->
+                                voter.getName().equals(config.identity().name()) || isAlone())) {
+            throw new StartException("the store in " + data + " is that of a secure cluster: start with --init");
+        }
+        MemberRow own = member.ownRow();
+        for (String url : own == null || enrolled != null ? List.<String>of() : own.peerUrls()) {
+            if (config.cluster().listenPeerUrls().isEmpty()
+                    && !config.listen().insecure()
+                    && OpenListeners.isOpen(HttpUrl.of(url))) {
+                throw new StartException(OpenListeners.refusal(HttpUrl.of(url)));
+            }
+        }
+    }
+
+    @Override
+    public boolean isEnrolled(String fingerprint) {
+        return trust().enrollments().containsKey(fingerprint);
+    }
+
+    @Override
+    public @Nullable String foundingObstacle() {
+        List<String> older = member.state().members().rows().stream()
+                .filter(row -> row.id() != member.info().memberId()
+                        && !member.peers().understands(row.id(), CommandKind.FOUND))
+                .map(row -> nameOf(row.id()))
+                .toList();
+        return trust().hasAuthority() || older.isEmpty()
+                ? null
+                : String.join(" and ", older) + " must run with this version of Rollcall first";
+    }
+
+    /** Whether the cluster has no other member. */
+    boolean isAlone() {
+        return member.state().members().rows().size() <= 1;
     }
 
     private static void requireHeapFor(int maxRequestBytes) {

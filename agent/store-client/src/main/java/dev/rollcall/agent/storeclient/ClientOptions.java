@@ -100,6 +100,11 @@ public record ClientOptions(
                 forOthers);
     }
 
+    /** Whether the key of this client is enrolled, so that it can vouch for the users of its calls. */
+    boolean namesUsers() {
+        return forwarding && tls != null && tls.isOfCluster();
+    }
+
     /** The time limit of a unary call. Maintenance without a deadline has none, if the call learns when its caller has gone. */
     long timeoutMs(EtcdMethod method, CallContext call) {
         if (call.timeoutMs() > 0) {

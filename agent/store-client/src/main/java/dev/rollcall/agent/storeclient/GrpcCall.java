@@ -83,6 +83,8 @@ final class GrpcCall {
         }
         if (context.token() != null) {
             request.putHeader(CallContext.TOKEN_KEY, context.token());
+        } else if (context.commonName() != null && client.options.namesUsers()) {
+            request.putHeader(CallContext.USER_KEY, context.commonName());
         }
         long ms = context.timeoutMs();
         if (ms > 0) {

@@ -44,6 +44,11 @@ record LocalMemberInfo(
     }
 
     @Override
+    public boolean keepsAudit() {
+        return files.state().auth().state().trust().hasAuthority();
+    }
+
+    @Override
     public SoftState soft() {
         return consensus.status().softState();
     }

@@ -17,6 +17,7 @@ import dev.rollcall.agent.store.disk.LogTruncation;
 import dev.rollcall.agent.store.disk.NoSpaceAlarm;
 import dev.rollcall.agent.store.disk.QuotaRecovery;
 import dev.rollcall.agent.store.disk.SnapshotInstaller;
+import dev.rollcall.agent.store.lease.EphemeralHosts;
 import dev.rollcall.agent.store.lease.LeaderLeases;
 import dev.rollcall.agent.store.lease.LeaseRouter;
 import dev.rollcall.agent.store.membership.LocalMemberTable;
@@ -110,6 +111,7 @@ public final class Member {
     private final NoSpaceAlarm spaceAlarm;
     private final QuotaRecovery quotaRecovery;
     private final Autopilot autopilot;
+    private final EphemeralHosts ephemeralHosts;
     private final MemberPublisher publisher;
     private final Fatal fatal;
     private final MemberEvents events;
@@ -177,6 +179,7 @@ public final class Member {
                         .toList()));
         this.leadershipTransfer = new LeadershipTransfer(runtime, self, timeoutMs, consensus, state.members());
         this.autopilot = new Autopilot(vertx, config, consensus::status, state, proposals::changeMembers);
+        this.ephemeralHosts = new EphemeralHosts(runtime, info, state.auth(), proposals);
         this.publisher = new MemberPublisher(vertx, address, peers, reads, proposals);
         this.spaceAlarm = new NoSpaceAlarm(vertx, files.directory().space(), state.alarms(), self, proposals);
         this.quotaRecovery = new QuotaRecovery(
@@ -245,6 +248,7 @@ public final class Member {
             spaceAlarm.start();
             quotaRecovery.start(vertx);
             autopilot.start();
+            ephemeralHosts.start();
             progress.start(applyLoop, state());
         });
     }
@@ -354,6 +358,7 @@ public final class Member {
     /** Transfers leadership, stops all threads and closes the files. Blocks: do not call it on an event loop. */
     public void stop() {
         autopilot.stop();
+        ephemeralHosts.stop();
         publisher.stop();
         spaceAlarm.stop();
         quotaRecovery.stop(vertx);

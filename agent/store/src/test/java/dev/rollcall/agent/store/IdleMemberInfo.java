@@ -18,6 +18,11 @@ public class IdleMemberInfo implements MemberInfo {
     }
 
     @Override
+    public boolean keepsAudit() {
+        return false;
+    }
+
+    @Override
     public SoftState soft() {
         return new SoftState(0, 0, Role.FOLLOWER);
     }

@@ -11,7 +11,8 @@ import java.util.Map;
  * @param join client URLs of the other site
  * @param services the labels of those to copy; none for all
  * @param expireAfter how long the copies outlast the link
- * @param secrets {@code token}, or {@code user} and {@code password}; {@code cacert}, {@code cert} and {@code key} in PEM
+ * @param secrets {@code token}, or {@code user} and {@code password}; {@code cacert}, {@code cert} and {@code key} in PEM. A
+ *     link by invitation has {@code authorities} and {@code key} instead
  * @param forced whether the other cluster may have another name than the link
  */
 public record SiteLink(

@@ -72,7 +72,8 @@ final class CertificateChecks {
     private static Problem expiry(Instant end, Instant now) {
         return new Problem(
                 (end.isAfter(now) ? "expires on " : "expired on ") + day(end),
-                "issue new ones, with 'rollcall certs init' where ca.key is, and copy them to the agents, which need no restart");
+                "issue new ones, with 'rollcall certs init' where ca.key is, and copy them to the agents, which need no restart."
+                        + " After --init, an agent renews its own: see in its log why it reaches no voter");
     }
 
     private static String day(Instant time) {

@@ -15,7 +15,7 @@ public final class Overview {
             new Group("Change services", "register deregister drain set split failover protect"),
             new Group("Check the cluster", "doctor status members agents support-bundle"),
             new Group("Change the cluster", "member move-leader snapshot site"),
-            new Group("Secure it", "certs auth token"),
+            new Group("Secure it", "invite login logout revoke audit certs auth token"),
             new Group("Use the store", "kv import export"),
             new Group("This program", "help version completion man archive"));
 
@@ -39,8 +39,8 @@ public final class Overview {
                 """ + commands + line("Other", remaining) + """
 
                 Examples:
-                  rollcall agent --name n1 --data-dir /var/lib/rollcall
-                  rollcall agent --join n1:2379 --service orders --service-port 8080
+                  rollcall agent --init --service web --service-port 8080
+                  rollcall agent --join INVITATION --service orders --service-port 8080
                   rollcall instances orders
 
                 rollcall help --all      what each command does

@@ -12,6 +12,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.TrustErrors;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -68,7 +69,7 @@ public final class Gate {
     }
 
     private Request request(ApiRequest http) {
-        return new Request(caller(http), isTrusted(http), http.isCertified(), http.route(), http::challenge);
+        return new Request(caller(http), isTrusted(http), isCertified(http), http.route(), http::challenge);
     }
 
     private boolean isTrusted(ApiRequest http) {
@@ -76,7 +77,11 @@ public final class Gate {
     }
 
     private boolean isInsider(ApiRequest http) {
-        return isTrusted(http) || http.isCertified();
+        return isTrusted(http) || isCertified(http);
+    }
+
+    private boolean isCertified(ApiRequest http) {
+        return http.isCertified(policy.certificates());
     }
 
     boolean actsAsAgent(Request request) {
@@ -85,8 +90,11 @@ public final class Gate {
 
     /** Returns the services that a gRPC call may read. */
     public ReadScope scopeOf(ServerCall call, Http2Headers headers) {
-        Caller given = Caller.ofGrpc(headers, call.remoteAddress(), policy.userNames() ? call.commonName() : null);
-        Caller caller = given.token() == null ? given : Caller.ofGrpc(headers, call.remoteAddress(), null);
+        Caller given = Caller.ofGrpc(headers, call.remoteAddress(), call.commonName(), false);
+        // No agent forwards these calls, and the store would report the rights of any user that one names.
+        Caller caller = given.token() == null && given.via() == null
+                ? given
+                : Caller.ofGrpc(headers, call.remoteAddress(), null, false);
         boolean trusted = policy.trusts(call.isLocal(), RelayHeaders.withoutEnvoysOwn(name -> headers.getAll(name)));
         Request request =
                 new Request(caller, trusted, call.isCertified(), headers.path().toString(), () -> {});
@@ -103,8 +111,13 @@ public final class Gate {
         return refusals;
     }
 
+    /** On a voter, the programs of the host act as its user, and not as that of the agent. */
     public Caller caller(ApiRequest http) {
-        return http.caller(policy.userNames());
+        Caller given = http.caller(policy.certificates());
+        String host = policy.hostUser();
+        return host != null && !policy.lendsUser() && !given.hasCredentials() && isTrusted(http)
+                ? given.as(host)
+                : given;
     }
 
     /** Whether a request to Consul's keys has no credentials, and gets a user of this agent also for changes. */
@@ -118,7 +131,7 @@ public final class Gate {
      * @param reads whether the request only reads
      */
     public void admit(ApiRequest http, boolean reads) {
-        if (isTrusted(http) || (reads && http.isCertified())) {
+        if (isTrusted(http) || (reads && isCertified(http))) {
             http.proceed(Future.succeededFuture());
         } else if (reads) {
             identifyLookup(http);
@@ -310,6 +323,9 @@ public final class Gate {
         if (!name.isEmpty() && EtcdError.USER_EMPTY.matches(cause)) {
             String reason = "this agent has no --agent-user, so it cannot ask for the permissions of a certificate";
             return refuse(request, 401, name, reason + ": send a token");
+        }
+        if (TrustErrors.isRevoked(cause) || TrustErrors.isUnknownKey(cause)) {
+            return refuse(request, 401, "", String.valueOf(cause.getMessage()));
         }
         if (status == 401 && name.isEmpty()) {
             String reason = "the token is unknown, revoked or expired (" + cause.getMessage() + ")";

@@ -10,6 +10,8 @@ import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.ClusterTls;
+import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.registry.core.imports.sites.SiteImporters;
@@ -18,6 +20,7 @@ import dev.rollcall.registry.model.SiteLink;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -43,6 +46,13 @@ public record SiteConnector(Vertx vertx) {
     }
 
     private static ClientOptions options(Map<String, String> secrets) throws IOException {
+        String authorities = secrets.get("authorities");
+        if (authorities != null) {
+            HolderKey key = HolderKey.read(secrets.getOrDefault("key", "").getBytes(StandardCharsets.US_ASCII));
+            ClusterTls enrolled = ClusterTls.trusting(key, authorities);
+            return ClientOptions.DEFAULT.withTls(TlsCredentials.ofCluster(
+                    "site", ClusterTls.Use.TO_VOTERS, TlsSettings.Protocols.DEFAULT, () -> enrolled, null));
+        }
         TlsSettings.KeyFiles own = secrets.containsKey("cert") ? new TlsSettings.KeyFiles("cert", "key") : null;
         var files = new TlsSettings.Files(null, own, secrets.containsKey("cacert") ? "cacert" : null, null);
         var settings = new TlsSettings(files, TlsSettings.Verification.OF_SERVERS, TlsSettings.Protocols.DEFAULT);

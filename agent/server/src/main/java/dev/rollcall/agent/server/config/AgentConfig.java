@@ -10,6 +10,8 @@ import dev.rollcall.agent.store.port.MemberConfig.Bootstrap;
 import dev.rollcall.agent.store.port.MemberConfig.Snapshots;
 import dev.rollcall.agent.store.port.MemberConfig.Timing;
 import dev.rollcall.agent.store.port.MemberConfig.Voters;
+import dev.rollcall.agent.storeclient.identity.OwnIdentity;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.server.ConnectionLimits;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.registry.core.register.NodeSettings;
@@ -17,14 +19,18 @@ import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.registry.platform.settings.WatchedFile;
+import dev.rollcall.storage.api.InvitationText;
+import dev.rollcall.storage.api.UserNames;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * @param auth authentication of clients
  * @param log destinations and format of the log, and what is logged at startup
  * @param files files other than certificates that can change while the agent runs
+ * @param enrolled null unless the agent is in a cluster that {@code --init} has founded
  */
 public record AgentConfig(
         Identity identity,
@@ -51,7 +58,8 @@ public record AgentConfig(
         Discovery discovery,
         Auth auth,
         Log log,
-        List<WatchedFile<?>> files) {
+        List<WatchedFile<?>> files,
+        @Nullable Enrolled enrolled) {
 
     /** The same configuration with other settings for the first start of a member. */
     public AgentConfig withBootstrap(Bootstrap bootstrap) {
@@ -76,7 +84,11 @@ public record AgentConfig(
                 identity.name(),
                 identity.role() != ConfiguredRole.VOTER,
                 storage.dataDir(),
-                new MemberConfig.Urls(cluster.listenPeerUrls(), listen.clientUrls(), listen.advertiseClientUrls()),
+                new MemberConfig.Urls(
+                        cluster.listenPeerUrls(),
+                        listen.clientUrls(),
+                        listen.advertiseClientUrls(),
+                        enrolled != null && !listen.insecure()),
                 tls.peers(),
                 tls.peerAddresses(),
                 cluster.bootstrap(),
@@ -98,7 +110,46 @@ public record AgentConfig(
     }
 
     private AgentConfig with(Identity otherIdentity, Cluster otherCluster) {
-        return new AgentConfig(otherIdentity, storage, listen, tls, otherCluster, limits, discovery, auth, log, files);
+        return new AgentConfig(
+                otherIdentity, storage, listen, tls, otherCluster, limits, discovery, auth, log, files, enrolled);
+    }
+
+    /** The user of this host and its programs; null unless it is {@link #enrolled}. */
+    public @Nullable String hostUser() {
+        return enrolled == null ? null : UserNames.HOST + identity.name();
+    }
+
+    /** The user of this agent's own calls; null if it has none, or is a voter without {@code --agent-user}. */
+    public @Nullable String agentUser() {
+        Credentials user = auth.agent();
+        return user != null ? user.user() : identity.role() == ConfiguredRole.CLIENT ? hostUser() : null;
+    }
+
+    /**
+     * The identity of an agent, and how it gets one.
+     *
+     * @param founds whether {@code --init} is set
+     * @param moves whether this voter of a running cluster still has {@code --insecure} or certificates of an outside authority
+     * @param certificateSeconds of a new cluster; 0 for the default
+     * @param invitation null for none
+     * @param further addresses of voters that {@code --join} adds
+     * @param nameGiven whether {@code --name} is set
+     * @param reload loads the configuration again, when joining has completed the identity
+     */
+    public record Enrolled(
+            OwnIdentity identity,
+            boolean founds,
+            boolean moves,
+            long certificateSeconds,
+            @Nullable InvitationText invitation,
+            List<StoreEndpoint> further,
+            boolean nameGiven,
+            Callable<AgentConfig> reload) {
+        /** Omits the invitation. */
+        @Override
+        public String toString() {
+            return identity.directory().toString();
+        }
     }
 
     /**
@@ -137,6 +188,7 @@ public record AgentConfig(
      * @param hostWhitelist additional host names accepted in the HTTP Host header; {@code *} for any
      * @param reflection whether gRPC reflection is served
      * @param uiWrites whether the web page offers to change keys
+     * @param insecure whether other hosts may connect without TLS, and without credentials while authentication is disabled
      */
     public record Listen(
             List<HttpUrl> clientUrls,
@@ -146,7 +198,8 @@ public record AgentConfig(
             List<HttpUrl> metricsUrls,
             Set<String> hostWhitelist,
             boolean reflection,
-            boolean uiWrites) {
+            boolean uiWrites,
+            boolean insecure) {
         public Listen {
             clientUrls = List.copyOf(clientUrls);
             clientSockets = List.copyOf(clientSockets);
@@ -172,6 +225,11 @@ public record AgentConfig(
             @Nullable TlsCredentials members,
             @Nullable TlsCredentials peers,
             boolean peerAddresses) {
+        /** Returns whom the certificate of a client stands for; null for no one. */
+        public @Nullable String clientName(SSLSession session) {
+            return clients == null ? null : clients.clientName(session, userNames);
+        }
+
         /** All certificates. */
         public List<TlsCredentials> all() {
             return Stream.of(clients, members, peers)

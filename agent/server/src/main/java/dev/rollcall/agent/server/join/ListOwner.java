@@ -6,6 +6,7 @@ import dev.rollcall.registry.core.table.SavedLists;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ties the saved lists to the store and the users of this agent. The id of a store cannot be asked for while it is away, so
- * the endpoints of {@code --join} stand for it.
+ * the endpoints of {@code --join} stand for it, or the cluster of an identity.
  *
  * @param anyMember see {@link #reachAnyMember}
  * @param refusals see {@link #isRefusal}
@@ -26,9 +27,13 @@ public record ListOwner(AgentConfig config, Gate gate, Supplier<Future<?>> anyMe
     }
 
     static String nameOf(AgentConfig config) {
+        AgentConfig.Enrolled enrolled = config.enrolled();
         return JsonArray.of(
-                        String.join(",", new TreeSet<>(config.cluster().join())),
-                        user(config.auth().agent()),
+                        enrolled == null
+                                ? String.join(
+                                        ",", new TreeSet<>(config.cluster().join()))
+                                : Long.toHexString(enrolled.identity().roster().getCluster()),
+                        Objects.requireNonNullElse(config.agentUser(), ""),
                         user(config.auth().reader()))
                 .encode();
     }

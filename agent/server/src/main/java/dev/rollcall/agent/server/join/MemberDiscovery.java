@@ -32,6 +32,7 @@ public final class MemberDiscovery {
     private final Backend backend;
     private final StoreGuard guard;
     private final LongPredicate isSelf;
+    private final boolean enrolled;
     private final Backoff retries = new Backoff(10, INTERVAL_MS / 2, new Random());
     private volatile Future<List<Member>> last = Future.failedFuture("not read yet");
     private volatile Crowd crowd = Crowd.NONE;
@@ -40,8 +41,11 @@ public final class MemberDiscovery {
     /**
      * @param backend reads the member list through {@code upstream}
      * @param isSelf whether a member id is one of this agent, which must not forward calls to itself
+     * @param enrolled whether this agent has a key. It then uses TLS also at a voter that publishes http for older agents
      */
-    public MemberDiscovery(Vertx vertx, Upstream upstream, Backend backend, StoreGuard guard, LongPredicate isSelf) {
+    public MemberDiscovery(
+            Vertx vertx, Upstream upstream, Backend backend, StoreGuard guard, LongPredicate isSelf, boolean enrolled) {
+        this.enrolled = enrolled;
         this.guard = guard;
         this.isSelf = isSelf;
         this.vertx = vertx;
@@ -101,6 +105,7 @@ public final class MemberDiscovery {
         return members.stream()
                 .filter(member -> !member.getIsLearner() && !isSelf.test(member.getID()))
                 .flatMap(MemberDiscovery::clientEndpoints)
+                .map(endpoint -> enrolled ? endpoint.withTls() : endpoint)
                 .filter(endpoint -> local || !HostAddress.isLoopback(endpoint.host()))
                 .toList();
     }

@@ -2,14 +2,19 @@ package dev.rollcall.agent.server.snapshot;
 
 import dev.rollcall.agent.server.config.flags.RestoreFlags;
 import dev.rollcall.agent.store.membership.InitialCluster;
+import dev.rollcall.agent.store.port.MemberConfig;
+import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.storage.auth.RestoredTrust;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.sqlite.RevisionBump;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the cluster and the revision of a restore. Members that get different results refuse each other. */
-record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump) implements SavedSnapshot.Planner {
+record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump, Consumer<String> notes)
+        implements SavedSnapshot.Planner {
     /**
      * The flags that change the revision.
      *
@@ -20,7 +25,11 @@ record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump) imple
 
     @Override
     public SavedSnapshot.Restore plan(SavedSnapshot.Found found) throws IOException {
-        if (found.members() > 1 && !member.membersGiven()) {
+        RestoredTrust trust =
+                RestoredTrust.of(found.auth(), found.replacedAuth(), member.name(), System.currentTimeMillis());
+        if (!trust.rows().isEmpty()) {
+            checkSecure(trust, found);
+        } else if (found.members() > 1 && !member.membersGiven()) {
             throw new IOException("the cluster had " + found.members()
                     + " members, and each would become a cluster of its own: add the --initial-cluster with which the"
                     + " voters start, or --initial-cluster " + member.name() + "="
@@ -28,7 +37,26 @@ record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump) imple
         }
         long amount = amount(found);
         InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), amount);
-        return new SavedSnapshot.Restore(cluster.identity(), cluster.members(), amount);
+        return new SavedSnapshot.Restore(cluster.identity(), cluster.members(), amount, trust.rows());
+    }
+
+    private void checkSecure(RestoredTrust trust, SavedSnapshot.Found found) throws IOException {
+        MemberConfig.Bootstrap cluster = member.bootstrap();
+        if (cluster.initialCluster().size() > 1
+                || !cluster.initialAdvertisePeerUrls().stream().allMatch(HttpUrl::tls)) {
+            throw new IOException(
+                    "a secure cluster is restored on one voter, with an https peer URL, and the others join it: remove"
+                            + " --initial-cluster");
+        }
+        notes.accept("start this voter with --init; all invitations are void");
+        if (found.members() > 1) {
+            notes.accept("keep the other voters stopped, and start each with a new 'rollcall invite --voter'");
+        }
+        notes.accept(
+                trust.keepsNewer()
+                        ? "the revocations, authorities and audit records of the replaced store are kept"
+                        : "revocations and rotations since the snapshot are lost: revoke those hosts and operators again. After a"
+                                + " lost rotation, each host needs a new invitation");
     }
 
     private long amount(SavedSnapshot.Found found) throws IOException {

@@ -8,6 +8,7 @@ import dev.rollcall.registry.platform.settings.Booleans;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
 import dev.rollcall.storage.etcd.ReadProgress;
+import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.sqlite.DataDirectoryException;
 import dev.rollcall.storage.sqlite.DiskException;
 import dev.rollcall.storage.sqlite.MemberIdentity;
@@ -55,6 +56,7 @@ public final class SnapshotFiles {
             Creates the store of one member of a new cluster that starts with the snapshot's keys.
             The snapshot is one of Rollcall, or of etcd 3.4 to 3.7.
             Run it once for each member with the same file and --initial-cluster, then start the members.
+            A cluster that --init has founded is restored on one voter, with the defaults of --init.
 
               --name NAME                          name of the member (default: default)
               --data-dir DIR                       data directory of the member (default: NAME.rollcall)
@@ -111,6 +113,12 @@ public final class SnapshotFiles {
                 throw new ConfigException("name the file of the snapshot");
             }
             return new Arguments(Path.of(file), flags);
+        }
+
+        RestoreFlags member() throws ConfigException {
+            return RestoreFlags.read(flags.entrySet().stream()
+                    .map(flag -> "--" + flag.getKey() + "=" + flag.getValue())
+                    .toList());
         }
 
         /** Removes a switch from the flags and returns whether it is on. */
@@ -247,10 +255,13 @@ public final class SnapshotFiles {
         RestorePlan.Bump bump = arguments.takeBump();
         boolean replace = arguments.takeSwitch(REPLACE);
         boolean checkHash = !arguments.takeSwitch(SKIP_HASH);
-        RestoreFlags member = RestoreFlags.read(arguments.flags().entrySet().stream()
-                .map(flag -> "--" + flag.getKey() + "=" + flag.getValue())
-                .toList());
+        RestoreFlags member = arguments.member();
         SavedSnapshot snapshot = SavedSnapshot.open(arguments.file(), checkHash, progress);
+        List<MemberRow> secure = snapshot.membersOfSecureCluster();
+        if (!secure.isEmpty()) {
+            SecureDefaults.addTo(arguments.flags(), secure);
+            member = arguments.member();
+        }
         EtcdSnapshot etcd = snapshot.etcd();
         if (etcd != null && checkHash && !etcd.hasHash()) {
             throw new IOException(
@@ -262,7 +273,9 @@ public final class SnapshotFiles {
             err.append("rollcall: warning: service discovery needs the user " + TokenFormats.VOTER_USER
                     + ": run 'rollcall auth init --user root' when the members have started\n");
         }
-        RestorePlan plan = new RestorePlan(member, snapshot, bump);
+        StringBuilder notes = new StringBuilder();
+        RestorePlan plan = new RestorePlan(
+                member, snapshot, bump, line -> notes.append("\n").append(line));
         SavedSnapshot.Restored restored = snapshot.restore(member.dataDir(), replace, plan);
         MemberIdentity owner = restored.settings().owner();
         long added = restored.settings().revisionBump();
@@ -273,6 +286,6 @@ public final class SnapshotFiles {
                         ? "\nthis directory was restored before: on a member that prints another revision, add --"
                                 + BUMP + " " + added
                         : "")
-                + (restored.replaced() == null ? "" : "\nthe former store is in " + restored.replaced());
+                + (restored.replaced() == null ? "" : "\nthe former store is in " + restored.replaced()) + notes;
     }
 }

@@ -223,7 +223,14 @@ public final class Proposals implements Proposer, RaftComponent {
         SoftState now = raft.softState();
         return now.role() == Role.LEADER && now.term() == term
                 ? offer(new Command(
-                        kind, ids.incrementAndGet(), self, 0, term, "", UnsafeByteOperations.unsafeWrap(body)))
+                        kind,
+                        ids.incrementAndGet(),
+                        self,
+                        0,
+                        term,
+                        "",
+                        UnsafeByteOperations.unsafeWrap(body),
+                        stamp(kind, "")))
                 : ProposalResult.RETRY;
     }
 
@@ -258,8 +265,9 @@ public final class Proposals implements Proposer, RaftComponent {
                 self,
                 proposal.principal.revision(),
                 now.term(),
-                proposal.principal.user(),
-                UnsafeByteOperations.unsafeWrap(proposal.body));
+                proposal.principal.loggedName(),
+                UnsafeByteOperations.unsafeWrap(proposal.body),
+                stamp(proposal.kind, proposal.principal.address()));
         if (now.role() == Role.LEADER) {
             proposeLocally(proposal, now, command);
         } else if (now.leader() != 0
@@ -268,6 +276,12 @@ public final class Proposals implements Proposer, RaftComponent {
         } else {
             retries.add(proposal);
         }
+    }
+
+    private Command.@Nullable Stamp stamp(CommandKind kind, String address) {
+        return kind.isOfTrust() || (kind.isAudited() && info.keepsAudit())
+                ? new Command.Stamp(runtime.currentTimeMillis(), address)
+                : null;
     }
 
     private void proposeLocally(PendingProposal proposal, SoftState now, Command command) {

@@ -3,6 +3,8 @@ package dev.rollcall.agent.store.etcd;
 import dev.rollcall.agent.store.etcd.auth.AccessService;
 import dev.rollcall.agent.store.etcd.auth.AuthService;
 import dev.rollcall.agent.store.etcd.auth.Authentication;
+import dev.rollcall.agent.store.etcd.auth.Enrollments;
+import dev.rollcall.agent.store.etcd.auth.TrustService;
 import dev.rollcall.agent.store.etcd.cluster.ClusterService;
 import dev.rollcall.agent.store.etcd.kv.KvService;
 import dev.rollcall.agent.store.etcd.kv.RangeStream;
@@ -37,6 +39,7 @@ import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.DowngradeRequest;
+import dev.rollcall.storage.api.EnrollRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
@@ -51,6 +54,7 @@ import dev.rollcall.storage.api.MemberRemoveRequest;
 import dev.rollcall.storage.api.MemberUpdateRequest;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.RangeRequest;
+import dev.rollcall.storage.api.RenewRequest;
 import dev.rollcall.storage.api.StatusRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -96,6 +100,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
     private final Authentication authentication;
     private final AuthService auth;
     private final AccessService identities;
+    private final Enrollments enrollments;
+    private final TrustService trust;
     private final Map<Object, EventLoopState> loops = new ConcurrentHashMap<>();
     private final ReadWorkers hashWorkers;
     private final Runnable unsubscribe;
@@ -128,6 +134,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
         this.maintenance = new MaintenanceService(shared, hashWorkers);
         this.auth = authentication.service(shared);
         this.identities = new AccessService(shared, auth);
+        this.enrollments = new Enrollments(shared);
+        this.trust = new TrustService(shared);
         this.unsubscribe = parts.committedLog().onPublished(this::published);
         parts.leaseClock().onNotices(this::noticesReceived);
     }
@@ -204,6 +212,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
         if (method == EtcdMethod.IDENTIFY) {
             return identities.identify(Requests.parse(IdentifyRequest.parser(), body), context);
         }
+
         if (method == EtcdMethod.RANGE) {
             RangeRequest range = Requests.parse(RangeRequest.parser(), body);
             if (!range.getSerializable()) {
@@ -232,6 +241,10 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case TOKEN_CREATE -> identities.createToken(body, context);
             case TOKEN_LIST -> identities.listTokens(body, context);
             case TOKEN_REVOKE -> identities.revokeToken(body, context);
+            case FOUND -> enrollments.found(Requests.parse(EnrollRequest.parser(), body), context);
+            case ENROLL -> enrollments.enroll(Requests.parse(EnrollRequest.parser(), body), context);
+            case RENEW -> enrollments.renew(Requests.parse(RenewRequest.parser(), body), context);
+            case INVITE, REVOKE, ROTATE, DESCRIBE, AUDIT -> trust.call(method, body, context);
             case DEFRAGMENT -> maintenance.defragment();
             case HASH -> maintenance.hash(context);
             case DOWNGRADE -> maintenance.downgrade(Requests.parse(DowngradeRequest.parser(), body));

@@ -3,6 +3,7 @@ package dev.rollcall.agent.store.membership;
 import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.registry.platform.runtime.UserDirectories;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.files.AtomicFile;
 import dev.rollcall.storage.files.PrivateFiles;
@@ -37,10 +38,8 @@ public final class LastStart {
 
     public LastStart(MemberConfig config, Map<String, String> environment) {
         this.config = config;
-        Path state = !config.automatic() && servesOtherHosts(config) ? stateHome(environment) : null;
-        this.file = state == null || state.startsWith(directory())
-                ? null
-                : state.resolve("rollcall").resolve(fileName(config));
+        Path state = !config.automatic() && servesOtherHosts(config) ? UserDirectories.state(environment) : null;
+        this.file = state == null || state.startsWith(directory()) ? null : state.resolve(fileName(config));
     }
 
     private static boolean servesOtherHosts(MemberConfig config) {
@@ -50,15 +49,6 @@ public final class LastStart {
                         config.bootstrap().peerUrlsWithout(config.name()))
                 .flatMap(List::stream)
                 .anyMatch(url -> !HostAddress.isLoopback(url.host()));
-    }
-
-    private static @Nullable Path stateHome(Map<String, String> environment) {
-        Path given = Path.of(environment.getOrDefault("XDG_STATE_HOME", ""));
-        if (given.isAbsolute()) {
-            return given;
-        }
-        Path home = Path.of(environment.getOrDefault("HOME", System.getProperty("user.home", "")));
-        return home.isAbsolute() && Files.isDirectory(home) ? home.resolve(".local/state") : null;
     }
 
     private static String fileName(MemberConfig config) {

@@ -39,7 +39,10 @@ public record MemberAddress(MemberConfig config, MemberTable members, long self,
         MemberRow row = members.get(self);
         return row == null
                 ? config.bootstrap().initialAdvertisePeerUrls()
-                : row.peerUrls().stream().map(HttpUrl::of).toList();
+                : row.peerUrls().stream()
+                        .map(HttpUrl::of)
+                        .map(url -> config.urls().encryptsPeers() ? url.withTls() : url)
+                        .toList();
     }
 
     /** The peer URLs from the member list, else {@code --initial-advertise-peer-urls}. */

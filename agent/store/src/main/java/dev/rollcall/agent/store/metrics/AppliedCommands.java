@@ -64,6 +64,7 @@ final class AppliedCommands {
             case TOKEN_CREATE -> "TokenCreate";
             case TOKEN_REVOKE -> "TokenRevoke";
             case AUTHENTICATE -> "Authenticate";
+            case FOUND, INVITE, ENROLL, RENEW, REVOKE, ROTATE, FORGET -> "Trust";
             case MEMBER_ADD, MEMBER_UPDATE, MEMBER_PROMOTE, MEMBER_REMOVE -> "ConfChange";
         };
     }

@@ -112,6 +112,13 @@ public record PeerTls(
         });
     }
 
+    /** Closes an accepted connection when the key of its member is revoked. Returns the task to run when it has closed. */
+    Runnable closeWhenRevoked(NetSocket socket) {
+        return credentials != null && credentials.isOfCluster()
+                ? credentials.closeWhenRevoked(socket.sslSession(), socket::close)
+                : () -> {};
+    }
+
     private static @Nullable X509Certificate certificate(NetSocket socket) {
         try {
             return socket.peerCertificates().get(0) instanceof X509Certificate first ? first : null;

@@ -7,6 +7,7 @@ import dev.rollcall.agent.transport.net.ListenerSet;
 import dev.rollcall.agent.transport.tls.FullHandshakes;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.storage.apply.CommandKind;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -89,6 +90,9 @@ public final class Peers implements PeerCalls, PeerTransport {
     private final ListenerSet<HttpUrl> servers = new ListenerSet<>(this::open);
     /** Peer URLs from the last handshake of each member. */
     private final Map<Long, List<HttpUrl>> handshakeUrls = new ConcurrentHashMap<>();
+
+    /** The highest code of the commands that each member can apply, from its last handshake. */
+    private final Map<Long, Integer> commands = new ConcurrentHashMap<>();
 
     /** Reasons that were logged since the last accepted handshake. */
     private final Set<String> loggedRefusals = ConcurrentHashMap.newKeySet();
@@ -410,6 +414,11 @@ public final class Peers implements PeerCalls, PeerTransport {
         }
     }
 
+    /** Whether a member has said that it can apply a command. */
+    public boolean understands(long member, CommandKind kind) {
+        return commands.getOrDefault(member, 0) >= kind.code();
+    }
+
     /** An accepted connection: handshake first, then read-only. */
     private final class Inbound {
         private final NetSocket socket;
@@ -417,6 +426,7 @@ public final class Peers implements PeerCalls, PeerTransport {
         private volatile int stream;
         private volatile long acceptedNanos = System.nanoTime();
         private volatile long heardNanos = acceptedNanos;
+        private Runnable forget = () -> {};
 
         Inbound(NetSocket socket) {
             this.socket = socket;
@@ -429,6 +439,7 @@ public final class Peers implements PeerCalls, PeerTransport {
                 }
             });
             socket.closeHandler(v -> {
+                forget.run();
                 vertx.cancelTimer(timer);
                 accepted.remove(this);
                 handshaking.remove(this);
@@ -438,6 +449,7 @@ public final class Peers implements PeerCalls, PeerTransport {
             if (encrypted) {
                 socket.pause();
                 tls.accept(vertx, socket, PeerKind.protocols(clusterId, local.isFounding()))
+                        .onSuccess(v -> forget = tls.closeWhenRevoked(socket))
                         .onComplete(v -> read(), this::unverified);
             } else {
                 read();
@@ -525,6 +537,7 @@ public final class Peers implements PeerCalls, PeerTransport {
                     acceptedNanos = System.nanoTime();
                     stream = message.stream();
                     from = message.from();
+                    commands.put(from, message.commands());
                     loggedRefusals.clear();
                     handshaking.remove(this);
                     HandshakeMessage response = handshake.message(from, message.stream());

@@ -41,8 +41,17 @@ public record MemberConfig(
      * @param listenPeers addresses that the peer port listens on; empty for this member's peer URLs in the cluster
      * @param listenClients addresses that the client port listens on
      * @param advertiseClients client URLs published to other hosts; empty to derive them from {@code listenClients}
+     * @param encryptsPeers whether http in this member's stored peer URLs becomes https
      */
-    public record Urls(List<HttpUrl> listenPeers, List<HttpUrl> listenClients, List<HttpUrl> advertiseClients) {}
+    public record Urls(
+            List<HttpUrl> listenPeers,
+            List<HttpUrl> listenClients,
+            List<HttpUrl> advertiseClients,
+            boolean encryptsPeers) {
+        public Urls(List<HttpUrl> listenPeers, List<HttpUrl> listenClients, List<HttpUrl> advertiseClients) {
+            this(listenPeers, listenClients, advertiseClients, false);
+        }
+    }
 
     /**
      * Limits of requests and of the store.

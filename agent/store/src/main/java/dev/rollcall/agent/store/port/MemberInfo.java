@@ -15,6 +15,9 @@ public interface MemberInfo {
 
     long memberId();
 
+    /** Whether changes of members, users, roles and tokens are recorded. */
+    boolean keepsAudit();
+
     /** Term, leader and role, read together. */
     SoftState soft();
 

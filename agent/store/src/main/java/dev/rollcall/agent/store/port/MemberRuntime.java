@@ -37,6 +37,9 @@ public interface MemberRuntime {
     /** Returns the monotonic time. */
     long nanoTime();
 
+    /** Returns the milliseconds since 1970. */
+    long currentTimeMillis();
+
     /** Returns numbers that differ from those of all other processes. */
     RandomGenerator random();
 

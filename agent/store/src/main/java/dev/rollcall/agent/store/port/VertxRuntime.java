@@ -62,6 +62,11 @@ public final class VertxRuntime implements MemberRuntime {
     }
 
     @Override
+    public long currentTimeMillis() {
+        return System.currentTimeMillis();
+    }
+
+    @Override
     public RandomGenerator random() {
         return random;
     }

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * the clock, wakes a thread or does I/O, tasks of other threads can run in the middle of it.
  */
 final class SimRuntime implements MemberRuntime {
+    /** The time of day at the start of each simulation. */
+    static final long EPOCH_MS = 1_800_000_000_000L;
+
     /** The fastest clock gains this fraction. */
     static final double MAX_DRIFT = 0.1;
 
@@ -228,6 +231,11 @@ final class SimRuntime implements MemberRuntime {
     public long nanoTime() {
         preempt();
         return originNanos + (long) (timeline.now() * rate * 1_000);
+    }
+
+    @Override
+    public long currentTimeMillis() {
+        return EPOCH_MS + world.timeline.now() / 1_000;
     }
 
     @Override

@@ -25,6 +25,9 @@ public record CallContext(
      * etcd's gateway.
      */
     public static final String FORWARDED_KEY = "grpcgateway-accept";
+    /** Metadata key by which an agent with an enrolled key names the user of a call. Both need each permission. */
+    public static final String USER_KEY = "rollcall-user";
+
     /** Metadata key of {@link #token}. */
     public static final String TOKEN_KEY = "token";
 

@@ -1,10 +1,15 @@
 package dev.rollcall.agent.transport.call;
 
-import dev.rollcall.agent.transport.tls.CertificateNames;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.RelayHeaders;
+import dev.rollcall.storage.api.UserNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.SocketAddress;
+import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -14,18 +19,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param address where the request comes from, for logs
  * @param token null if the request has none
- * @param commonName common name of the client's certificate if it was verified and counts, otherwise null
+ * @param commonName common name of the client's certificate if it was verified and counts, otherwise null. In a cluster with an
+ *     authority, it is the fingerprint of the client's key, or the user that an agent names
+ * @param via fingerprint of the agent that has named {@code commonName}; null if the client has connected itself
+ * @param local whether a program on this host has called etcd's API without a token, and not for another
  */
 public record Caller(
         Kind kind,
         String address,
         @Nullable String token,
-        @Nullable String commonName) {
+        @Nullable String commonName,
+        @Nullable String via,
+        boolean local) {
     /** This process itself. */
     public static final Caller AGENT = new Caller(Kind.AGENT, "this agent", null, null);
 
     private static final AsciiString TOKEN = AsciiString.cached(CallContext.TOKEN_KEY);
     private static final AsciiString FORWARDED = AsciiString.cached(CallContext.FORWARDED_KEY);
+    private static final AsciiString USER = AsciiString.cached(CallContext.USER_KEY);
     private static final String BEARER = "Bearer ";
     /** Browsers cannot set the Authorization header of a WebSocket, so they send the token as a second protocol. */
     private static final String BEARER_PROTOCOL = "Bearer,";
@@ -40,17 +51,33 @@ public record Caller(
         FORWARDED
     }
 
+    /** A caller that has connected itself. */
+    public Caller(Kind kind, String address, @Nullable String token, @Nullable String commonName) {
+        this(kind, address, token, commonName, null, false);
+    }
+
+    /** Returns this process as a user. */
+    public static Caller agentAs(String user) {
+        return new Caller(Kind.AGENT, AGENT.address, null, user);
+    }
+
     /**
      * Returns the caller of a gRPC call. Source: etcd, {@code api/v3rpc/rpctypes/metadatafields.go}.
      *
      * @param commonName of the connection's verified certificate; null without one
+     * @param local whether the connection comes from this host
      */
-    public static Caller ofGrpc(Http2Headers headers, String address, @Nullable String commonName) {
+    public static Caller ofGrpc(Http2Headers headers, String address, @Nullable String commonName, boolean local) {
         CharSequence token = headers.get(TOKEN);
         String text = withoutScheme(token == null ? headers.get(HttpHeaders.AUTHORIZATION) : token);
-        return headers.contains(FORWARDED)
+        if (!headers.contains(FORWARDED)) {
+            boolean direct = local && text == null && !RelayHeaders.isRelayed(headers::contains);
+            return new Caller(Kind.CLIENT, address, text, commonName, null, direct);
+        }
+        CharSequence named = UserNames.isFingerprint(commonName) ? headers.get(USER) : null;
+        return named == null
                 ? new Caller(Kind.FORWARDED, address, text, null)
-                : new Caller(Kind.CLIENT, address, text, commonName);
+                : new Caller(Kind.FORWARDED, address, text, named.toString(), commonName, false);
     }
 
     /**
@@ -63,7 +90,17 @@ public record Caller(
             return of(request, protocols.substring(BEARER_PROTOCOL.length()).trim());
         }
         String token = request.getHeader("Grpc-Metadata-" + CallContext.TOKEN_KEY);
-        return of(request, withoutScheme(token == null ? request.getHeader(HttpHeaders.AUTHORIZATION) : token));
+        String text = withoutScheme(token == null ? request.getHeader(HttpHeaders.AUTHORIZATION) : token);
+        boolean direct = text == null && isLocal(request) && !RelayHeaders.isRelayed(request.headers()::contains);
+        return new Caller(Kind.CLIENT, String.valueOf(request.remoteAddress()), text, null, null, direct);
+    }
+
+    /** Whether a request comes from the loopback interface or a unix socket. */
+    public static boolean isLocal(HttpServerRequest request) {
+        HttpConnection connection = request.connection();
+        SocketAddress remote = connection.remoteAddress();
+        String host = remote == null ? null : remote.hostAddress();
+        return host == null ? connection.localAddress().isDomainSocket() : HostAddress.isLoopback(host);
     }
 
     /** Returns the caller of a request to Consul's API. The order is that of Consul, which ignores other schemes. */
@@ -81,9 +118,9 @@ public record Caller(
     /**
      * Returns the caller of a request to discovery or to Consul's keys, where a certificate counts.
      *
-     * @param userNames whether the common name of a certificate is the name of a user
+     * @param nameOf returns the user that the certificate of a session stands for; null for none
      */
-    public static Caller ofDiscovery(HttpServerRequest request, boolean userNames) {
+    public static Caller ofDiscovery(HttpServerRequest request, Function<SSLSession, @Nullable String> nameOf) {
         String token = ofConsul(request).token();
         String header = request.getHeader(HttpHeaders.AUTHORIZATION);
         if (token == null && header != null && !header.isEmpty()) {
@@ -91,8 +128,8 @@ public record Caller(
             boolean bearer = header.regionMatches(true, 0, BEARER, 0, BEARER.length());
             token = bearer ? header.substring(BEARER.length()).strip() : header.indexOf(' ') < 0 ? header : null;
         }
-        SSLSession session = userNames && token == null ? request.sslSession() : null;
-        String name = session == null ? null : CertificateNames.ofPeer(session);
+        SSLSession session = token == null ? request.sslSession() : null;
+        String name = session == null ? null : nameOf.apply(session);
         return new Caller(Kind.CLIENT, String.valueOf(request.remoteAddress()), token, name);
     }
 
@@ -112,7 +149,12 @@ public record Caller(
 
     /** Returns this caller with another token; null for none. */
     public Caller withToken(@Nullable String other) {
-        return new Caller(kind, address, other, commonName);
+        return new Caller(kind, address, other, commonName, via, local);
+    }
+
+    /** Returns this caller as a user that this agent vouches for. */
+    public Caller as(String user) {
+        return new Caller(kind, address, null, user);
     }
 
     /** Returns the address. The token must not appear in logs. */

@@ -54,7 +54,15 @@ public enum EtcdMethod {
     IDENTIFY("rollcallpb", "Access", "Identify", Kind.READ),
     TOKEN_CREATE("rollcallpb", "Access", "TokenCreate", Kind.WRITE),
     TOKEN_LIST("rollcallpb", "Access", "TokenList", Kind.READ),
-    TOKEN_REVOKE("rollcallpb", "Access", "TokenRevoke", Kind.WRITE);
+    TOKEN_REVOKE("rollcallpb", "Access", "TokenRevoke", Kind.WRITE),
+    FOUND("rollcallpb", "Trust", "Found", Kind.WRITE),
+    ENROLL("rollcallpb", "Trust", "Enroll", Kind.WRITE),
+    RENEW("rollcallpb", "Trust", "Renew", Kind.WRITE),
+    INVITE("rollcallpb", "Trust", "Invite", Kind.WRITE),
+    REVOKE("rollcallpb", "Trust", "Revoke", Kind.WRITE),
+    ROTATE("rollcallpb", "Trust", "Rotate", Kind.WRITE),
+    DESCRIBE("rollcallpb", "Trust", "Describe", Kind.READ),
+    AUDIT("rollcallpb", "Trust", "Audit", Kind.READ);
 
     /** Determines whether a call can be retried when its outcome is unknown. */
     public enum Kind {

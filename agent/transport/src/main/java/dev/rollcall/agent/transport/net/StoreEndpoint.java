@@ -71,4 +71,9 @@ public record StoreEndpoint(String host, int port, boolean tls) implements GrpcT
     public String toString() {
         return (tls ? HTTPS : "") + authority();
     }
+
+    /** Returns the same address with TLS. */
+    public StoreEndpoint withTls() {
+        return new StoreEndpoint(host, port, true);
+    }
 }

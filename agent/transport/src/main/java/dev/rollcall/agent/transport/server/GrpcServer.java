@@ -145,11 +145,12 @@ public final class GrpcServer {
         pipeline.addLast(timeouts);
         var settings = config.limits().http2Settings(connections.limiter().streamWindowBytes());
         pipeline.addLast(new ProtocolDetector(
-                settings,
-                gate,
-                timeouts,
-                (detector, sent) -> addGrpcHandlers(detector, sent, timeouts),
-                http1 -> ResponseCacheHandler.addTo(http1, this, timeouts, connections.limiter())));
+                settings, gate, timeouts, (detector, sent) -> addGrpcHandlers(detector, sent, timeouts), http1 -> {
+                    // The cache knows neither keys nor their revocation.
+                    if (tls == null || !tls.ofCluster() || !ConnectionOrigin.isCertified(channel)) {
+                        ResponseCacheHandler.addTo(http1, this, timeouts, connections.limiter());
+                    }
+                }));
         connections.opened(channel, timeouts);
     }
 

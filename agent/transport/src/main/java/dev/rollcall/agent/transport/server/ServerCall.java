@@ -1,6 +1,7 @@
 package dev.rollcall.agent.transport.server;
 
 import dev.rollcall.storage.api.GrpcStatus;
+import dev.rollcall.storage.api.UserNames;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.Http2Error;
@@ -70,7 +71,7 @@ public final class ServerCall {
 
     /** Whether the client has presented a certificate that was verified. */
     public boolean isCertified() {
-        return connection.isCertified();
+        return connection.isCertified() && !UserNames.isFingerprint(commonName());
     }
 
     /** Common name of the client's certificate if it was verified; null if there is none. */

@@ -12,11 +12,9 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,14 +25,16 @@ import org.slf4j.LoggerFactory;
  *
  * @param context for a new connection; its protocols have to include h2 for gRPC
  * @param plainText whether the same port also serves clients without TLS
- * @param userName reads the user's name from a verified client certificate; returns null to ignore the certificate
+ * @param ofCluster whether clients are known by their keys, whatever their certificates say. Programs on this host need no TLS
+ * @param userName returns whom the client certificate of a session stands for; null for no one
  * @param revocations gets each new session and the task that closes its connection; returns the task to run after the close
  * @param handshakeTimeoutMs time after which a connection without a complete handshake is closed
  */
 public record ServerTls(
         Supplier<SslContext> context,
         boolean plainText,
-        Function<X509Certificate, @Nullable String> userName,
+        boolean ofCluster,
+        Function<SSLSession, @Nullable String> userName,
         BiFunction<SSLSession, Runnable, Runnable> revocations,
         long handshakeTimeoutMs) {
     /** The timeout of etcd. */
@@ -45,7 +45,7 @@ public record ServerTls(
     /** Adds the handlers to a new connection. */
     void addTo(ChannelPipeline pipeline) {
         SslContext current = context.get();
-        ChannelHandler handler = plainText
+        ChannelHandler handler = plainText || (ofCluster && ConnectionOrigin.isLocal(pipeline.channel()))
                 ? new OptionalSslHandler(current) {
                     @Override
                     protected SslHandler newSslHandler(ChannelHandlerContext added, SslContext used) {
@@ -74,12 +74,7 @@ public record ServerTls(
     @Nullable
     String userName(ChannelPipeline pipeline) {
         SslHandler handler = pipeline.get(SslHandler.class);
-        try {
-            var first = handler == null ? null : handler.engine().getSession().getPeerCertificates()[0];
-            return first instanceof X509Certificate certificate ? userName.apply(certificate) : null;
-        } catch (SSLPeerUnverifiedException withoutCertificate) {
-            return null;
-        }
+        return handler == null ? null : userName.apply(handler.engine().getSession());
     }
 
     /** Logs why a handshake failed; the TLS handler closes the connection. Not in the pipeline after the handshake. */

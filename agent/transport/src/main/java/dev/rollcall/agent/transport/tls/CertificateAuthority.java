@@ -82,13 +82,29 @@ public final class CertificateAuthority {
     public static CertificateAuthority create(String name, Validity validity) {
         KeyPair pair = keyPair();
         X500Name subject = subject(name);
-        X509Certificate own = sign(builder(subject, validity, subject, pair.getPublic()), pair.getPrivate(), to -> {
-            var keyId = new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic());
-            to.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
-            to.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-            to.addExtension(Extension.subjectKeyIdentifier, false, keyId);
-        });
+        X509v3CertificateBuilder builder = builder(subject, validity, subject, pair.getPublic());
+        X509Certificate own = sign(builder, pair.getPrivate(), to -> addAuthority(to, pair.getPublic()));
         return new CertificateAuthority(own, pair.getPrivate());
+    }
+
+    private static void addAuthority(X509v3CertificateBuilder builder, PublicKey key)
+            throws IOException, GeneralSecurityException {
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+        builder.addExtension(
+                Extension.subjectKeyIdentifier, false, new JcaX509ExtensionUtils().createSubjectKeyIdentifier(key));
+    }
+
+    /** Returns a certificate in PEM for the name and the key of another authority, so that the clients of this one accept that. */
+    public String endorse(CertificateAuthority successor) {
+        X509Certificate other = successor.certificate;
+        Validity validity = new Validity(
+                other.getNotBefore().toInstant(), other.getNotAfter().toInstant());
+        return certify(successor.name(), other.getPublicKey(), validity, to -> addAuthority(to, other.getPublicKey()));
+    }
+
+    private X500Name name() {
+        return X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
     }
 
     /**
@@ -96,7 +112,7 @@ public final class CertificateAuthority {
      *
      * @throws IOException if the files are invalid or do not belong together
      */
-    static CertificateAuthority read(byte[] certificate, byte[] key) throws IOException {
+    public static CertificateAuthority read(byte[] certificate, byte[] key) throws IOException {
         KeyEntry entry = KeyEntry.of(certificate, key);
         if (entry.chain().get(0).getBasicConstraints() < 0) {
             throw new IOException("the certificate is not that of a certificate authority");
@@ -106,7 +122,10 @@ public final class CertificateAuthority {
 
     /** Creates a certificate that no authority has signed, for connections whose servers are not verified. */
     static KeyEntry selfSigned(List<String> hosts, Validity validity) {
-        KeyPair pair = keyPair();
+        return selfSigned(keyPair(), hosts, validity);
+    }
+
+    static KeyEntry selfSigned(KeyPair pair, List<String> hosts, Validity validity) {
         X500Name subject = subject(null);
         X509v3CertificateBuilder builder = builder(subject, validity, subject, pair.getPublic());
         X509Certificate own = sign(builder, pair.getPrivate(), to -> addUse(to, Use.PEER, hosts));
@@ -114,8 +133,8 @@ public final class CertificateAuthority {
     }
 
     /** The certificate and key of this authority. */
-    Issued pem() {
-        return pem(certificate, key);
+    public Issued pem() {
+        return new Issued(Pem.write(certificate), Pem.write(key));
     }
 
     /**
@@ -126,14 +145,21 @@ public final class CertificateAuthority {
      */
     public Issued issue(@Nullable String commonName, Use use, List<String> hosts, Validity validity) {
         KeyPair pair = keyPair();
-        X500Name issuer =
-                X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-        X509Certificate issued = sign(builder(issuer, validity, subject(commonName), pair.getPublic()), key, to -> {
+        return new Issued(certify(pair.getPublic(), commonName, use, hosts, validity), Pem.write(pair.getPrivate()));
+    }
+
+    /** Like {@link #issue}, for a key that stays with its holder. Returns the certificate in PEM. */
+    public String certify(
+            PublicKey holder, @Nullable String commonName, Use use, List<String> hosts, Validity validity) {
+        return certify(subject(commonName), holder, validity, to -> addUse(to, use, hosts));
+    }
+
+    private String certify(X500Name subject, PublicKey holder, Validity validity, Extensions extensions) {
+        return Pem.write(sign(builder(name(), validity, subject, holder), key, to -> {
             var keyId = new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate.getPublicKey());
-            addUse(to, use, hosts);
+            extensions.addTo(to);
             to.addExtension(Extension.authorityKeyIdentifier, false, keyId);
-        });
-        return pem(issued, pair.getPrivate());
+        }));
     }
 
     private static void addUse(X509v3CertificateBuilder builder, Use use, List<String> hosts) throws IOException {
@@ -167,7 +193,7 @@ public final class CertificateAuthority {
                 publicKey);
     }
 
-    private static KeyPair keyPair() {
+    static KeyPair keyPair() {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
@@ -188,15 +214,6 @@ public final class CertificateAuthority {
             return new JcaX509CertificateConverter().getCertificate(builder.build(signer));
         } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
             throw new IllegalStateException("the key cannot sign certificates: " + e.getMessage(), e);
-        }
-    }
-
-    private static Issued pem(X509Certificate certificate, PrivateKey key) {
-        try {
-            return new Issued(
-                    Pem.write("CERTIFICATE", certificate.getEncoded()), Pem.write("PRIVATE KEY", key.getEncoded()));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
         }
     }
 }

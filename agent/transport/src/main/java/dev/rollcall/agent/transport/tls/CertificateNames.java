@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The names in a certificate. */
 public final class CertificateNames {
-    private static final String SESSION_KEY = "rollcall.commonName";
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
@@ -40,22 +39,7 @@ public final class CertificateNames {
         }
     }
 
-    /** The common name of the verified certificate of a peer; null if there is none. It is parsed once for a session. */
-    public static @Nullable String ofPeer(SSLSession session) {
-        if (session.getValue(SESSION_KEY) instanceof String known) {
-            return known.isEmpty() ? null : known;
-        }
-        String name;
-        try {
-            name = session.getPeerCertificates()[0] instanceof X509Certificate own ? commonName(own) : null;
-        } catch (SSLPeerUnverifiedException withoutCertificate) {
-            name = null;
-        }
-        session.putValue(SESSION_KEY, name == null ? "" : name);
-        return name;
-    }
-
-    /** Whether the peer has a verified certificate. A server asks for one only if it verifies it. */
+    /** Whether the peer has presented a certificate. It is verified, unless the server is {@link TlsCredentials#ofCluster}. */
     public static boolean isCertified(@Nullable SSLSession session) {
         try {
             return session != null && session.getPeerCertificates().length > 0;

@@ -27,6 +27,11 @@ final class CertificateVerifier extends X509ExtendedTrustManager {
 
     private void verify(String side, X509Certificate[] chain, Check check) throws CertificateException {
         Trust trust = current.get();
+        if (trust.authorities() instanceof ClusterVerifier ofCluster) {
+            CertificateVerifier outside = ofCluster.outsideFor(chain[0]);
+            check.run(outside == null ? ofCluster : outside);
+            return;
+        }
         if (trust.authorities().getAcceptedIssuers().length == 0) {
             throw new CertificateException("no trusted certificate authority is valid now");
         }

@@ -136,7 +136,18 @@ public final class Pem {
         });
     }
 
-    /** Encodes one object. */
+    static String write(X509Certificate certificate) {
+        try {
+            return write("CERTIFICATE", certificate.getEncoded());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    static String write(PrivateKey key) {
+        return write("PRIVATE KEY", key.getEncoded());
+    }
+
     static String write(String type, byte[] content) {
         StringWriter text = new StringWriter();
         try (PemWriter out = new PemWriter(text)) {

@@ -1,17 +1,15 @@
 package dev.rollcall.agent.transport.tls;
 
 import dev.rollcall.client.syntax.TextFile;
-import io.netty.handler.ssl.ApplicationProtocolConfig;
+import dev.rollcall.storage.api.UserNames;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.KeyCertOptions;
-import io.vertx.core.net.SSLOptions;
 import io.vertx.core.net.ServerSSLOptions;
 import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
@@ -20,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.EdECKey;
@@ -27,12 +26,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,12 +39,12 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The certificates, keys, authorities and revocation list of one port or client. {@link #refresh} reads them again when the
@@ -59,6 +58,7 @@ public final class TlsCredentials {
 
     private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
     private static final int MAX_FILE_MIB = 16;
+    private static final String SESSION_KEY = "rollcall.clientName";
     /** An alert of the other side in the messages of BoringSSL and of the JDK. */
     private static final Pattern ALERT = Pattern.compile("(?:V[13]_ALERT_|fatal alert: )(\\w+)");
     /** Alerts with which TLS libraries refuse a certificate of an unknown authority. */
@@ -66,37 +66,37 @@ public final class TlsCredentials {
 
     private final String name;
     private final TlsSettings settings;
-    private final Source source;
+    private final LoadedTls.Source source;
     private final ClientSSLOptions clientOptions;
     private final CurrentKeyManager clientKey;
     private final CertificateVerifier verifier;
-    /** The serial numbers in the chains of open connections, by the task that closes each. */
-    private final Map<Runnable, List<BigInteger>> connections = new ConcurrentHashMap<>();
+    private final OpenConnections connections;
 
-    private volatile Loaded loaded;
+    /** Null unless the authority of a cluster issues the certificates. */
+    private final ClusterTls.@Nullable Use use;
+
+    private final @Nullable TlsCredentials outside;
+
+    private volatile Predicate<String> revokedKeys = key -> false;
+
+    private volatile LoadedTls loaded;
     private String lastFailure = "";
     private Instant nextWarning = Instant.EPOCH;
 
-    /** Where certificates come from. */
-    private interface Source {
-        /** Returns {@code current} if nothing has changed. */
-        Loaded load(@Nullable Loaded current) throws IOException;
+    private TlsCredentials(String name, TlsSettings settings, LoadedTls.Source source) throws IOException {
+        this(name, settings, source, null, null);
     }
 
-    /** What is in use. Servers get a new context for new content, so that clients cannot resume sessions of the old one. */
-    private record Loaded(
-            Map<String, byte[]> files,
-            @Nullable KeyEntry server,
-            @Nullable KeyEntry client,
-            Trust trust,
-            @Nullable SslContext serverContext,
-            @Nullable ServerSSLOptions serverOptions) {
-        Stream<KeyEntry> ownKeys() {
-            return Stream.of(server, client).flatMap(Stream::ofNullable);
-        }
-    }
-
-    private TlsCredentials(String name, TlsSettings settings, Source source) throws IOException {
+    private TlsCredentials(
+            String name,
+            TlsSettings settings,
+            LoadedTls.Source source,
+            ClusterTls.@Nullable Use use,
+            @Nullable TlsCredentials outside)
+            throws IOException {
+        this.use = use;
+        this.outside = outside;
+        this.connections = new OpenConnections(name);
         this.name = name;
         this.settings = settings;
         this.source = source;
@@ -105,7 +105,7 @@ public final class TlsCredentials {
         this.verifier = new CertificateVerifier(() -> loaded.trust(), settings.verification());
         this.clientOptions = new ClientSSLOptions()
                 .setHostnameVerificationAlgorithm(settings.verification().servers() ? "HTTPS" : "");
-        setProtocols(clientOptions, settings.protocols());
+        LoadedTls.setProtocols(clientOptions, settings.protocols());
         clientOptions.setTrustOptions(TrustOptions.wrap(verifier));
         if (loaded.client() != null) {
             clientOptions.setKeyCertOptions(KeyCertOptions.wrap(clientKey));
@@ -137,8 +137,32 @@ public final class TlsCredentials {
                 return current;
             }
             KeyEntry entry = CertificateAuthority.selfSigned(hosts, CertificateAuthority.Validity.of(validity));
-            return loaded(settings, Map.of(), entry, entry, Trust.of(List.of(), List.of()));
+            return LoadedTls.of(settings, Map.of(), entry, entry, Trust.of(List.of(), List.of()), ClientAuth.NONE);
         });
+    }
+
+    /**
+     * Creates the credentials of a holder in a cluster. {@link #refresh} applies another result of the supplier.
+     *
+     * @param outside those of the same port from files, while the cluster moves from an outside authority; otherwise null
+     */
+    public static TlsCredentials ofCluster(
+            String name,
+            ClusterTls.Use use,
+            TlsSettings.Protocols protocols,
+            Supplier<ClusterTls> holder,
+            @Nullable TlsCredentials outside)
+            throws IOException {
+        TlsSettings settings = new TlsSettings(TlsSettings.Files.NONE, TlsSettings.Verification.OF_SERVERS, protocols);
+        Supplier<@Nullable LoadedTls> files = () -> {
+            if (outside != null) {
+                outside.refresh();
+            }
+            return outside == null ? null : outside.loaded;
+        };
+        ClusterSource source =
+                new ClusterSource(settings, use, holder, files, outside == null ? null : outside.verifier);
+        return new TlsCredentials(name, settings, source, use, outside);
     }
 
     /** The cipher suites that servers and Vert.x clients can use, in the JDK's spelling. */
@@ -156,13 +180,13 @@ public final class TlsCredentials {
     /** Reads the files again if their content has changed; file times would miss a second change in one tick. Blocks. */
     public synchronized void refresh() {
         try {
-            Loaded now = source.load(loaded);
+            LoadedTls now = source.load(loaded);
             if (!now.equals(loaded)) {
                 loaded = now;
                 nextWarning = Instant.EPOCH;
-                LOG.info("{}: using the new certificates", name);
-                connections.keySet().forEach(this::closeIfRevoked);
+                LOG.atLevel(use == null ? Level.INFO : Level.DEBUG).log("{}: using the new certificates", name);
             }
+            connections.closeRevoked();
             lastFailure = "";
         } catch (IOException e) {
             String failure = String.valueOf(e.getMessage());
@@ -183,39 +207,84 @@ public final class TlsCredentials {
      * @return the task to run when the connection has closed
      */
     public Runnable closeWhenRevoked(SSLSession session, Runnable close) {
+        List<X509Certificate> chain = OpenConnections.chainOf(session);
+        if (outside != null && outside.hasIssued(chain)) {
+            return outside.closeWhenRevoked(session, close);
+        }
+        if (use != null && !chain.isEmpty()) {
+            String key = HolderKey.fingerprint(chain.get(0));
+            // A later connection stays, so that its calls can tell the reason.
+            return revokedKeys.test(key) ? () -> {} : connections.add(close, () -> revokedKeys.test(key));
+        }
         if (settings.files().crl() == null) {
             return () -> {};
         }
-        connections.put(close, serialNumbers(session));
-        // The list may have changed during the handshake.
-        closeIfRevoked(close);
-        return () -> connections.remove(close);
+        List<BigInteger> serials =
+                chain.stream().map(X509Certificate::getSerialNumber).toList();
+        return connections.add(
+                close, () -> serials.stream().anyMatch(loaded.trust().revoked()::contains));
     }
 
-    private static List<BigInteger> serialNumbers(SSLSession session) {
+    private boolean hasIssued(List<X509Certificate> chain) {
         try {
-            return Stream.of(session.getPeerCertificates())
-                    .map(certificate -> ((X509Certificate) certificate).getSerialNumber())
-                    .toList();
-        } catch (SSLPeerUnverifiedException withoutCertificate) {
-            return List.of();
+            if (!chain.isEmpty() && settings.verification().clients()) {
+                verifier.checkClientTrusted(
+                        chain.toArray(X509Certificate[]::new),
+                        chain.get(0).getPublicKey().getAlgorithm());
+                return true;
+            }
+        } catch (CertificateException ofAnother) {
+            // The store decides about its key.
         }
+        return false;
     }
 
-    private void closeIfRevoked(Runnable close) {
-        if (connections.getOrDefault(close, List.of()).stream()
-                .anyMatch(loaded.trust().revoked()::contains)) {
-            LOG.warn("{}: closing a connection whose certificate is revoked", name);
-            close.run();
+    /**
+     * Returns whom the certificate of a client stands for: the fingerprint of its key in a cluster with an authority, and otherwise
+     * its common name. Null if it stands for no one. It is determined once for a session.
+     *
+     * @param userNames whether a common name is the name of a user
+     */
+    public @Nullable String clientName(SSLSession session, boolean userNames) {
+        if (session.getValue(SESSION_KEY) instanceof String known) {
+            return known.isEmpty() ? null : known;
         }
+        List<X509Certificate> chain = OpenConnections.chainOf(session);
+        String name = null;
+        if (!chain.isEmpty() && use != null && (outside == null || !outside.hasIssued(chain))) {
+            name = HolderKey.fingerprint(chain.get(0));
+        } else if (!chain.isEmpty() && userNames) {
+            name = CertificateNames.commonName(chain.get(0));
+            // No authority can claim the key of another.
+            name = UserNames.isFingerprint(name) ? null : name;
+        }
+        session.putValue(SESSION_KEY, name == null ? "" : name);
+        return name;
+    }
+
+    /** Returns the fingerprint of the outside certificate that this port still presents; empty if there is none. */
+    public String outsideKey() {
+        KeyEntry presented = outside == null ? null : outside.loaded.server();
+        return presented == null ? "" : HolderKey.fingerprint(presented.chain().get(0));
+    }
+
+    /** Sets the test of fingerprints for {@link #closeWhenRevoked}. */
+    public void followRevocations(Predicate<String> isRevoked) {
+        revokedKeys = isRevoked;
+    }
+
+    /** Whether these are from {@link #ofCluster}. */
+    public boolean isOfCluster() {
+        return use != null;
     }
 
     private void warnOfExpiry(KeyEntry entry) {
         LOG.warn(
-                "{}: the certificate of {} expires at {}: replace its file, no restart is needed",
+                "{}: the certificate of {} expires at {}: {}",
                 name,
                 entry.chain().get(0).getSubjectX500Principal(),
-                entry.expiry());
+                entry.expiry(),
+                use == null ? "replace its file, no restart is needed" : "it is renewed as soon as a voter responds");
     }
 
     /** Whether an own certificate has to be replaced soon, or has expired. */
@@ -331,7 +400,8 @@ public final class TlsCredentials {
         byte[] read(String file) throws IOException;
     }
 
-    private static Loaded load(TlsSettings settings, @Nullable Loaded current, FileReader reader) throws IOException {
+    private static LoadedTls load(TlsSettings settings, @Nullable LoadedTls current, FileReader reader)
+            throws IOException {
         TlsSettings.Files names = settings.files();
         Map<String, byte[]> files = new HashMap<>();
         for (TlsSettings.KeyFiles pair : Arrays.asList(names.server(), names.client())) {
@@ -361,7 +431,14 @@ public final class TlsCredentials {
         }
         List<X509Certificate> authorities = parse(names.ca(), files, Pem::certificates);
         List<X509CRL> revoked = parse(names.crl(), files, Pem::revocationLists);
-        return loaded(settings, files, server, client, Trust.of(authorities, revoked == null ? List.of() : revoked));
+        Trust trust = Trust.of(authorities, revoked == null ? List.of() : revoked);
+        return LoadedTls.of(
+                settings,
+                files,
+                server,
+                client,
+                trust,
+                settings.verification().clients() ? ClientAuth.REQUIRED : ClientAuth.NONE);
     }
 
     private static boolean sameContent(Map<String, byte[]> files, Map<String, byte[]> others) {
@@ -402,44 +479,5 @@ public final class TlsCredentials {
         }
         parse(pair.certificate(), files, Pem::certificates);
         return parse(pair.key(), files, key -> KeyEntry.of(files.getOrDefault(pair.certificate(), new byte[0]), key));
-    }
-
-    private static Loaded loaded(
-            TlsSettings settings,
-            Map<String, byte[]> files,
-            @Nullable KeyEntry server,
-            @Nullable KeyEntry client,
-            Trust trust)
-            throws IOException {
-        if (server == null) {
-            return new Loaded(files, null, client, trust, null, null);
-        }
-        CurrentKeyManager key = new CurrentKeyManager(() -> server);
-        CertificateVerifier verifier = new CertificateVerifier(() -> trust, settings.verification());
-        boolean clients = settings.verification().clients();
-        List<String> suites = settings.protocols().cipherSuites();
-        SslContext context = SslContextBuilder.forServer(key)
-                .trustManager(verifier)
-                .clientAuth(clients ? io.netty.handler.ssl.ClientAuth.REQUIRE : io.netty.handler.ssl.ClientAuth.NONE)
-                .protocols(settings.protocols().versions())
-                .ciphers(suites.isEmpty() ? null : suites)
-                .applicationProtocolConfig(new ApplicationProtocolConfig(
-                        ApplicationProtocolConfig.Protocol.ALPN,
-                        ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
-                        ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                        ApplicationProtocolNames.HTTP_2,
-                        ApplicationProtocolNames.HTTP_1_1))
-                .build();
-        ServerSSLOptions options = new ServerSSLOptions()
-                .setKeyCertOptions(KeyCertOptions.wrap(key))
-                .setTrustOptions(TrustOptions.wrap(verifier))
-                .setClientAuth(clients ? ClientAuth.REQUIRED : ClientAuth.NONE);
-        setProtocols(options, settings.protocols());
-        return new Loaded(files, server, client, trust, context, options);
-    }
-
-    private static void setProtocols(SSLOptions options, TlsSettings.Protocols protocols) {
-        options.setEnabledSecureTransportProtocols(new LinkedHashSet<>(protocols.versions()));
-        protocols.cipherSuites().forEach(options::addEnabledCipherSuite);
     }
 }

@@ -36,7 +36,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,11 +80,7 @@ class TlsTest {
                         ApplicationProtocolNames.HTTP_1_1))
                 .build();
         ServerTls tls = new ServerTls(
-                () -> context,
-                plainText,
-                certificate -> certificate.getSubjectX500Principal().getName(),
-                (session, close) -> () -> {},
-                handshakeTimeoutMs);
+                () -> context, plainText, false, TlsTest::subject, (session, close) -> () -> {}, handshakeTimeoutMs);
         port = TestServer.port(server.listen(server.ready(), ConnectionLimits.DEFAULT, tls));
     }
 
@@ -205,6 +204,14 @@ class TlsTest {
                     HttpResponse.BodyHandlers.ofString());
             assertEquals("plain http\n", response.body());
             assertEquals(version, response.version());
+        }
+    }
+
+    private static @Nullable String subject(SSLSession session) {
+        try {
+            return session.getPeerPrincipal().getName();
+        } catch (SSLPeerUnverifiedException withoutCertificate) {
+            return null;
         }
     }
 }

@@ -22,7 +22,9 @@ public final class RegistrationRefusedException extends RuntimeException {
                 ? "the user of this agent, " + user + ", may not write the service " + service
                         + ": use an agent of that service, or run 'rollcall auth grant-service " + service + " --for "
                         + user + "'"
-                : "this agent cannot log in (" + error + "): check --agent-user and --agent-password-file";
+                : error.contains("this key is")
+                        ? "the store refuses this host (" + error + ")"
+                        : "this agent cannot log in (" + error + "): check --agent-user and --agent-password-file";
     }
 
     /** Returns the message without the instance. */

@@ -140,4 +140,9 @@ public record HttpUrl(String host, int port, boolean tls) {
     public String toString() {
         return (tls ? "https://" : "http://") + authority().replace("%", "%25");
     }
+
+    /** Returns the same address with https. */
+    public HttpUrl withTls() {
+        return new HttpUrl(host, port, true);
+    }
 }

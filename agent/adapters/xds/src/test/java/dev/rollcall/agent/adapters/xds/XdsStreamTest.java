@@ -244,7 +244,7 @@ class XdsStreamTest {
 
     @Test
     void strangerGetsNothingOnceAuthenticationIsEnabled() throws Exception {
-        policy = new AccessPolicy(AccessPolicy.Hosts.NONE, true, false, false);
+        policy = new AccessPolicy(AccessPolicy.Hosts.NONE, true, false, session -> null, null);
         authentication.set(false);
         put(instance("web", 1));
         start(PATIENT);

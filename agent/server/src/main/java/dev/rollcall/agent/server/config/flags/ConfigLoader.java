@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,8 @@ public final class ConfigLoader {
      * @throws ConfigException if the configuration is invalid; the process then exits with code 2
      */
     public static AgentConfig load(String[] args, Map<String, String> environment) throws ConfigException {
-        return new ConfigLoader(Settings.read(List.of(args), environment), environment).load();
+        return new ConfigLoader(Settings.read(List.of(args), environment), environment)
+                .load(() -> load(args, environment));
     }
 
     /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
@@ -70,10 +72,11 @@ public final class ConfigLoader {
         return Settings.setsAnyFlag(TextFile.variables(environment));
     }
 
-    private AgentConfig load() throws ConfigException {
+    private AgentConfig load(Callable<AgentConfig> again) throws ConfigException {
+        String hostName = HostName.of(environment);
+        AgentConfig.Enrolled enrolled = TrustFlags.read(settings, environment, hostName, again);
         List<String> join = settings.value(Flag.JOIN, List.of(), ConfigLoader::endpoints);
         ConfiguredRole role = role(!join.isEmpty());
-        String hostName = HostName.of(environment);
         // etcd's default is the same for all members, but --role auto finds a member again by its name.
         String name = settings.value(Flag.NAME, role == ConfiguredRole.AUTO ? hostName : "default", ConfigLoader::name);
         Path dataDir = dataDir(name);
@@ -89,10 +92,23 @@ public final class ConfigLoader {
         AgentConfig.Cluster cluster = ClusterFlags.read(settings, name, role, join, dataDir, notes);
         boolean reflection = settings.bool(Flag.GRPC_REFLECTION, false);
         boolean uiWrites = settings.bool(Flag.UI_WRITES, false);
-        AgentConfig.Listen listeners =
-                new AgentConfig.Listen(listen, sockets, advertise, http, metrics, hostWhitelist, reflection, uiWrites);
-        AgentConfig.Tls tls = new TlsFlags(settings, warnings)
-                .read(name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster);
+        AgentConfig.Listen listeners = new AgentConfig.Listen(
+                listen,
+                sockets,
+                advertise,
+                http,
+                metrics,
+                hostWhitelist,
+                reflection,
+                uiWrites,
+                settings.bool(Flag.INSECURE, false));
+        TlsFlags tlsFlags = new TlsFlags(settings, warnings);
+        AgentConfig.Tls tls = enrolled == null
+                ? tlsFlags.read(name, role, ClusterFlags.isFirstStart(dataDir), listeners, cluster)
+                : tlsFlags.of(enrolled, name, role, listeners, cluster);
+        if (enrolled == null && !listeners.insecure()) {
+            OpenListeners.refuse(name, role, listeners, cluster, tls);
+        }
         String agentId = settings.has(Flag.NAME) ? name : hostName;
         String zone = ServiceFlags.zone(settings);
         ServicesFile.Source source =
@@ -109,7 +125,8 @@ public final class ConfigLoader {
                 discovery(configured, source, zone),
                 AuthFlags.read(settings, warnings),
                 log(),
-                List.copyOf(settings.files()));
+                List.copyOf(settings.files()),
+                enrolled);
     }
 
     /** Stored form: 8a8d120 and 7571685 keep the carriage return of an env file in the name of the directory that they create. */

@@ -29,11 +29,25 @@ public enum Flag {
             "voter: stores the data and votes in elections. client: forwards requests to members. auto: a client that"
                     + " becomes a voter when the cluster needs one; needs --join and --data-dir.",
             Trait.OURS),
+    INIT(
+            Section.AGENT,
+            "true|false",
+            "false",
+            "Found a secure cluster with this host as its first voter, unless the data directory has it already.",
+            Trait.OURS,
+            Trait.SWITCH),
     JOIN(
             Section.AGENT,
-            "HOST:PORT,..",
+            "INVITATION|HOST:PORT,..",
             "",
-            "Members (or etcd servers) that a client agent connects to. It discovers the other members.",
+            "The line that 'rollcall invite' has printed, or members (or etcd servers) that a client agent connects to. It discovers"
+                    + " the other members.",
+            Trait.OURS),
+    JOIN_FILE(
+            Section.AGENT,
+            "FILE",
+            "",
+            "File with an invitation, which the list of processes then does not show.",
             Trait.OURS),
     LISTEN_CLIENT_URLS(
             Section.AGENT,
@@ -60,7 +74,7 @@ public enum Flag {
             Section.AGENT,
             "DIR",
             "<name>.rollcall",
-            "Data directory. A client agent creates it only when it has services or lists to save."),
+            "Data directory. With --init or an invitation, the default is in ~/.local/state/rollcall. Another client agent creates it only when it has services or lists to save."),
     HOST_WHITELIST(
             Section.AGENT,
             "HOST,..",
@@ -290,6 +304,20 @@ public enum Flag {
             Trait.OURS),
     BACKUP_INTERVAL(Section.VOTER, "TIME", "1h", "Time between two backups; at least 1s.", Trait.OURS),
     BACKUP_KEEP(Section.VOTER, "N", "30", "Number of backups to keep, 1 to 10000. Older ones are deleted.", Trait.OURS),
+    INSECURE(
+            Section.TLS,
+            "true|false",
+            "false",
+            "Let other hosts connect without TLS, and change everything while authentication is disabled. Only for a trusted network.",
+            Trait.OURS,
+            Trait.SWITCH),
+    CERTIFICATE_TTL(
+            Section.TLS,
+            "TIME",
+            "720h",
+            "With --init: the life of the cluster's certificates, which are renewed after half of it. 'rollcall certs rotate --ttl'"
+                    + " changes it later.",
+            Trait.OURS),
     CERTS_DIR(
             Section.TLS,
             "DIR",

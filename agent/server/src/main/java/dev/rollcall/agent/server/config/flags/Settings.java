@@ -167,7 +167,8 @@ final class Settings {
 
     /** Whether the environment sets any flag, so that a start without arguments runs an agent. */
     static boolean setsAnyFlag(Map<String, String> environment) {
-        return Arrays.stream(Flag.values()).anyMatch(flag -> variable(flag, environment) != null);
+        return Arrays.stream(Flag.values())
+                .anyMatch(flag -> flag != Flag.INSECURE && variable(flag, environment) != null);
     }
 
     @Nullable
@@ -245,6 +246,12 @@ final class Settings {
     /** The number of a flag. If the range allows more than an int holds, larger numbers count as the largest int. */
     int number(Flag flag, int defaultValue, long min, long max) throws ConfigException {
         return value(flag, defaultValue, text -> (int) Math.min(Values.number(text, min, max), Integer.MAX_VALUE));
+    }
+
+    /** Gives a flag the value that another one implies. */
+    void imply(Flag flag, String value) {
+        Setting own = get(flag);
+        given.put(flag, new Setting(List.of(value), own == null ? flag.toString() : own.origin()));
     }
 
     /** The flags that were set, in the order of the table. */

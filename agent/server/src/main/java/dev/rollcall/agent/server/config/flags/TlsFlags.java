@@ -5,7 +5,9 @@ import dev.rollcall.agent.server.config.AgentConfig.Cluster;
 import dev.rollcall.agent.server.config.AgentConfig.Listen;
 import dev.rollcall.agent.server.config.ConfiguredRole;
 import dev.rollcall.agent.server.config.UnixSocketUrl;
+import dev.rollcall.agent.storeclient.identity.OwnIdentity;
 import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.tls.ClusterTls;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.agent.transport.tls.TlsSettings.KeyFiles;
@@ -146,6 +148,36 @@ final class TlsFlags {
                     "has no effect: no URL begins with https://; write that scheme in --listen-client-urls, or remove this flag");
         }
         return tls;
+    }
+
+    /** Returns the TLS of an agent with an identity. A voter that moves from an outside authority also has those files. */
+    AgentConfig.Tls of(AgentConfig.Enrolled enrolled, String name, ConfiguredRole role, Listen listen, Cluster cluster)
+            throws ConfigException {
+        OwnIdentity identity = enrolled.identity();
+        AgentConfig.Tls files = TrustFlags.hasOutsideTls(settings)
+                ? read(name, role, false, listen, cluster)
+                : new AgentConfig.Tls(null, false, null, null, false);
+        boolean voter = role != ConfiguredRole.CLIENT;
+        boolean servesTls = voter
+                || listen.clientSockets().stream().anyMatch(UnixSocketUrl::tls)
+                || Stream.of(listen.clientUrls(), listen.httpUrls(), listen.metricsUrls())
+                        .flatMap(List::stream)
+                        .anyMatch(HttpUrl::tls);
+        return new AgentConfig.Tls(
+                servesTls
+                        ? load(() -> identity.credentials(
+                                CLIENT_PORT.name(), ClusterTls.Use.CLIENT_PORT, protocols, files.clients()))
+                        : null,
+                files.userNames(),
+                files.members() != null
+                        ? files.members()
+                        : load(() -> identity.credentials(
+                                "connections to members", ClusterTls.Use.TO_VOTERS, protocols, null)),
+                voter
+                        ? load(() ->
+                                identity.credentials(PEER_PORT.name(), ClusterTls.Use.PEERS, protocols, files.peers()))
+                        : null,
+                false);
     }
 
     /** Warns of URLs that need no certificate although others of the port do. */

@@ -37,7 +37,7 @@ public final class Variables {
 
     /** Variables of the launcher, of the image, of command checks and of single commands. */
     private static final List<String> OF_TOOLS =
-            List.of("JAVA_OPTS", "READY_FILE", "CHECK_RUN", "DRAIN_UNTIL_RESTART", "TEMPLATE_NAMES");
+            List.of("JAVA_OPTS", "READY_FILE", "CHECK_RUN", "DRAIN_UNTIL_RESTART", "TEMPLATE_NAMES", "CONTEXT");
 
     /** The properties of the Spring starter as Spring reads them from variables, and what Dockerfiles say about an installation. */
     private static final Pattern OF_APPLICATIONS = Pattern.compile("ENABLED|AGENTS(_\\d+_?)?|(CA|CERT|KEY)_?FILE"

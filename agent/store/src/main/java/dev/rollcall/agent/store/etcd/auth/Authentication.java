@@ -74,6 +74,9 @@ public final class Authentication {
     /** Whether this member has not applied the login of the caller yet, and must catch up before it serves the call. */
     public boolean isBehind(CallContext context) {
         String token = Access.verifiedToken(context);
+        if (token == null) {
+            return access.hasUnknownKey(context);
+        }
         String id = TokenFormats.idOf(token);
         if (id != null) {
             // It may be new. Without a leader it is refused at once.
@@ -81,7 +84,7 @@ public final class Authentication {
                     && access.state().enabled()
                     && !access.state().tokens().containsKey(id);
         }
-        return token != null && tokens.requiredIndex(token) > parts.info().appliedIndex();
+        return tokens.requiredIndex(token) > parts.info().appliedIndex();
     }
 
     /** Number of valid tokens, expired ones included until the next login. */

@@ -3,6 +3,7 @@ package dev.rollcall.agent.store.etcd.auth;
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.auth.AuthState;
+import dev.rollcall.storage.auth.UserTokens;
 import java.util.Collection;
 import java.util.HexFormat;
 
@@ -11,7 +12,7 @@ import java.util.HexFormat;
  * member, outlast restarts, count towards the same limits and are dropped when they have expired. They admit no one.
  */
 final class EndedLogins {
-    private static final String PREFIX = "ended-";
+    private static final String PREFIX = UserTokens.ENDED_LOGIN;
 
     private EndedLogins() {}
 

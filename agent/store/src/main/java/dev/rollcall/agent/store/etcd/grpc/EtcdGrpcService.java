@@ -112,7 +112,7 @@ public final class EtcdGrpcService {
         }
         CharSequence leader = headers.get(HAS_LEADER);
         return new CallContext(
-                Caller.ofGrpc(headers, call.remoteAddress(), call.commonName()),
+                Caller.ofGrpc(headers, call.remoteAddress(), call.commonName(), call.isLocal()),
                 leader != null && AsciiString.contentEquals(leader, "true"),
                 call.timeoutMs(),
                 call::onClosed);

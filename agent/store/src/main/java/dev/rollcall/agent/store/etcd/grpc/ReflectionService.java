@@ -13,6 +13,7 @@ import dev.rollcall.storage.api.ReflectionProto;
 import dev.rollcall.storage.api.Rpc;
 import dev.rollcall.storage.api.ServerReflectionRequest;
 import dev.rollcall.storage.api.ServerReflectionResponse;
+import dev.rollcall.storage.api.TrustProto;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ record ReflectionService(MeteredCall call) implements CallListener {
                 LockProto.getDescriptor(),
                 ElectionProto.getDescriptor(),
                 AccessProto.getDescriptor(),
+                TrustProto.getDescriptor(),
                 ReflectionProto.getDescriptor());
         /** By name, with all imports. */
         static final Map<String, FileDescriptor> BY_NAME = new TreeMap<>();

@@ -9,10 +9,12 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.TxnRequest;
+import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.RequestAccess;
+import dev.rollcall.storage.auth.TrustState;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -56,14 +58,38 @@ public final class Access {
             if (user == null) {
                 throw EtcdError.INVALID_AUTH_TOKEN.exception();
             }
-            return known(
-                    forwarded == null ? user : new Principal(forwarded.commonName(), user.revision(), user.user()));
+            return known(forwarded == null ? user : user.naming(userOf(forwarded.commonName())));
         }
         String commonName = context.caller().commonName();
+        String via = context.caller().via();
+        if (via != null && commonName != null) {
+            if (!state().trust().hasAuthority()) {
+                return Principal.ANONYMOUS;
+            }
+            Principal agent = state().principal(via, Principal.ANY_REVISION);
+            String named = userOf(commonName);
+            return named.equals(agent.user()) ? agent : known(agent.naming(named));
+        }
         // This process names the user of the voters, which may not have been created.
         return commonName == null || (context.isInternal() && state().user(commonName) == null)
                 ? Principal.ANONYMOUS
-                : known(Principal.of(commonName));
+                : known(state().principal(commonName, Principal.ANY_REVISION));
+    }
+
+    private String userOf(String name) {
+        return state().principal(name, Principal.ANY_REVISION).user();
+    }
+
+    /** Whether the caller has a key that this member does not know, and that may have been enrolled at another one. */
+    public boolean hasUnknownKey(CallContext context) {
+        return isUnknownKey(context.caller().via()) || isUnknownKey(context.commonName());
+    }
+
+    private boolean isUnknownKey(@Nullable String name) {
+        TrustState trust = state().trust();
+        return UserNames.isFingerprint(name)
+                && !trust.enrollments().containsKey(name)
+                && !trust.revocations().containsKey(name);
     }
 
     /** The token that proves the identity of a call: that of the client, or of the agent that has verified its certificate. */

@@ -66,12 +66,16 @@ public record Writes(
         access.state().checkUser(principal); // keeps requests without a user out of the log
         if (principal.via() != null) {
             access.checkForwarded(principal, kind, body);
-            principal = new Principal(principal.via(), principal.revision());
         }
         long began = runtime.nanoTime();
         Future<CommandResult> outcome = body.length > limits.maxRequestBytes()
                 ? Future.failedFuture(EtcdError.REQUEST_TOO_LARGE.exception())
-                : parts.proposer().propose(kind, body, principal, limits.timeoutMs(context.timeoutMs()));
+                : parts.proposer()
+                        .propose(
+                                kind,
+                                body,
+                                principal.provenAt(context.remote()),
+                                limits.timeoutMs(context.timeoutMs()));
         return outcome.onComplete(
                 ended -> parts.requestTimes().command(kind, ended.succeeded(), runtime.nanoTime() - began));
     }

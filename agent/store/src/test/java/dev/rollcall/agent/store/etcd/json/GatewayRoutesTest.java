@@ -680,6 +680,7 @@ class GatewayRoutesTest {
                 new ServerTls(
                         credentials::serverContext,
                         false,
+                        false,
                         name -> null,
                         credentials::closeWhenRevoked,
                         ServerTls.HANDSHAKE_TIMEOUT_MS));

@@ -3,9 +3,9 @@ package dev.rollcall.agent.transport.http.request;
 import dev.rollcall.agent.transport.call.BasicCredentials;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.http.PartStream;
-import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.server.ClientConnections;
 import dev.rollcall.agent.transport.tls.CertificateNames;
+import dev.rollcall.storage.api.UserNames;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
@@ -16,7 +16,9 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,9 +57,9 @@ public final class ApiRequest {
     }
 
     /** Returns the caller that a login has attached, or else that of {@link Caller#ofDiscovery}. */
-    public Caller caller(boolean userNames) {
+    public Caller caller(Function<SSLSession, @Nullable String> nameOf) {
         Caller loggedIn = attached(Caller.class);
-        return loggedIn != null ? loggedIn : Caller.ofDiscovery(context.request(), userNames);
+        return loggedIn != null ? loggedIn : Caller.ofDiscovery(context.request(), nameOf);
     }
 
     /** See {@link BasicCredentials#of}. */
@@ -67,15 +69,13 @@ public final class ApiRequest {
 
     /** Whether the request comes from the loopback interface or a unix socket. */
     public boolean isLocal() {
-        HttpConnection connection = context.request().connection();
-        SocketAddress remote = connection.remoteAddress();
-        String host = remote == null ? null : remote.hostAddress();
-        return host == null ? connection.localAddress().isDomainSocket() : HostAddress.isLoopback(host);
+        return Caller.isLocal(context.request());
     }
 
-    /** Whether the client has presented a certificate that this agent has verified. */
-    public boolean isCertified() {
-        return CertificateNames.isCertified(context.request().sslSession());
+    /** Whether the client has presented a certificate that this agent has verified. Only the store can verify a key. */
+    public boolean isCertified(Function<SSLSession, @Nullable String> nameOf) {
+        SSLSession session = context.request().sslSession();
+        return CertificateNames.isCertified(session) && !UserNames.isFingerprint(nameOf.apply(session));
     }
 
     /** Returns the caller's IP address, unless it is local or the address that it has connected to. */
