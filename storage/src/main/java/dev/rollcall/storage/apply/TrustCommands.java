@@ -17,6 +17,7 @@ import dev.rollcall.storage.api.RevokeRequest;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.RotateCommand;
 import dev.rollcall.storage.api.TrustErrors;
+import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.auth.AuthRows;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -97,7 +99,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
                     .filter(user -> table.state().user(user.getName().toStringUtf8()) == null)
                     .forEach(user -> rows.add(AuthRows.of(user)));
         }
-        admit(command, true, rows, nowMs, author);
+        admit(command, old -> true, rows, nowMs, author);
         if (first) {
             author.record("authority.create", "1", "");
         }
@@ -147,10 +149,17 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
         if (known != null && known.getInvitation().equals(joining.getInvitation())) {
             return; // the host has missed the first response
         }
+        if (joining.getInvitation().startsWith(UserNames.ACCOUNT)) {
+            // The token proves the name of a pod, but gives no claim to that of a machine.
+            Predicate<Enrollment> ofPod =
+                    old -> old.getInvitation().startsWith(UserNames.ACCOUNT) || joining.getKind() == HolderKind.VOTER;
+            admit(command, ofPod, new ArrayList<>(), nowMs, author);
+            return;
+        }
         Invitation invitation = trust().usable(joining.getInvitation(), nowMs);
         AuthRow used = AuthRows.of(
                 invitation.toBuilder().setUsed(invitation.getUsed() + 1).build());
-        admit(command, !invitation.getName().isEmpty(), new ArrayList<>(List.of(used)), nowMs, author);
+        admit(command, old -> !invitation.getName().isEmpty(), new ArrayList<>(List.of(used)), nowMs, author);
     }
 
     /**
@@ -159,7 +168,11 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
      * @param mayReplace whether the key takes the place of another one with its name
      */
     private void admit(
-            EnrollCommand command, boolean mayReplace, List<AuthRow> rows, long nowMs, AuditTrail.Author author) {
+            EnrollCommand command,
+            Predicate<Enrollment> mayReplace,
+            List<AuthRow> rows,
+            long nowMs,
+            AuditTrail.Author author) {
         Enrollment joining = command.getEnrollment();
         if (trust().revocations().containsKey(joining.getFingerprint())) {
             throw TrustErrors.revoked();
@@ -170,7 +183,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
         }
         for (Enrollment old : replaced) {
             rows.addAll(AuthRows.deletions(old));
-            if (!old.getFingerprint().equals(joining.getFingerprint())) {
+            if (!old.getEphemeral() && !old.getFingerprint().equals(joining.getFingerprint())) {
                 rows.addAll(revocation(old, nowMs));
             }
         }
@@ -188,7 +201,10 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
         } else {
             restrict(rows, replaced);
         }
-        String how = joining.getInvitation().isEmpty() ? "by --init" : "by the invitation " + joining.getInvitation();
+        String by = joining.getInvitation();
+        String how = by.isEmpty()
+                ? "by --init"
+                : by.startsWith(UserNames.ACCOUNT) ? "by the " + by : "by the invitation " + by;
         author.as(joining.getUsers(0))
                 .record(
                         replaced.isEmpty() ? "key.enroll" : "key.replace",
@@ -198,7 +214,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
     }
 
     /** Returns the enrollments that have the key or a user of a new one, or throws if it may not replace them. */
-    private Set<Enrollment> replacedBy(Enrollment joining, boolean mayReplace) {
+    private Set<Enrollment> replacedBy(Enrollment joining, Predicate<Enrollment> mayReplace) {
         Set<Enrollment> replaced = new LinkedHashSet<>();
         Optional.ofNullable(trust().enrollments().get(joining.getFingerprint())).ifPresent(replaced::add);
         for (String user : joining.getUsersList()) {
@@ -209,7 +225,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
             }
         }
         for (Enrollment old : replaced) {
-            if (!mayReplace && !old.getFingerprint().equals(joining.getFingerprint())) {
+            if (!mayReplace.test(old) && !old.getFingerprint().equals(joining.getFingerprint())) {
                 throw TrustErrors.nameTaken(joining.getName());
             }
             // A voter has to be removed as a member first.

@@ -4,6 +4,7 @@ import dev.rollcall.agent.server.backup.BackupConfig;
 import dev.rollcall.agent.server.backup.Backups;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.config.flags.OpenListeners;
+import dev.rollcall.agent.server.identity.PodJoins;
 import dev.rollcall.agent.server.log.ProcessLog;
 import dev.rollcall.agent.store.EtcdMetrics;
 import dev.rollcall.agent.store.Member;
@@ -112,7 +113,7 @@ final class VoterRole implements AgentRole {
                         new RequestDurations(metrics)),
                 limits(config.limits(), config.cluster().timing().electionMs()),
                 config.auth().clients());
-        this.withLocks = new ConcurrencyBackend(vertx, backend);
+        this.withLocks = new ConcurrencyBackend(vertx, PodJoins.of(vertx, config, backend));
         var compaction = config.storage().autoCompaction();
         this.compactor =
                 new AutoCompactor(compaction, member.state().kv(), member.info(), member.proposer(), System::nanoTime);

@@ -13,6 +13,9 @@ public final class UserNames {
     /** Precedes the SHA-256 of a public key. Such a fingerprint stands for the user that has enrolled the key. */
     public static final String KEY = "key:";
 
+    /** Precedes a ServiceAccount of Kubernetes, where an enrollment otherwise has the id of its invitation. */
+    public static final String ACCOUNT = "account ";
+
     private UserNames() {}
 
     public static boolean isFingerprint(@Nullable String name) {

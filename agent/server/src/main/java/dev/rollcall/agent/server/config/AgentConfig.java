@@ -17,6 +17,7 @@ import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.ServiceDefinition;
+import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.registry.platform.settings.WatchedFile;
 import dev.rollcall.storage.api.InvitationText;
@@ -27,7 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
@@ -116,7 +116,7 @@ public record AgentConfig(
 
     /** The user of this host and its programs; null unless it is {@link #enrolled}. */
     public @Nullable String hostUser() {
-        return enrolled == null ? null : UserNames.HOST + identity.name();
+        return enrolled == null ? null : UserNames.HOST + enrolled.name();
     }
 
     /** The user of this agent's own calls; null if it has none, or is a voter without {@code --agent-user}. */
@@ -128,23 +128,32 @@ public record AgentConfig(
     /**
      * The identity of an agent, and how it gets one.
      *
-     * @param founds whether {@code --init} is set
+     * @param name under which the host is enrolled. It is that of the agent, except in a pod
+     * @param founds whether {@code --init} is set or implied
      * @param moves whether this voter of a running cluster still has {@code --insecure} or certificates of an outside authority
      * @param certificateSeconds of a new cluster; 0 for the default
      * @param invitation null for none
      * @param further addresses of voters that {@code --join} adds
      * @param nameGiven whether {@code --name} is set
-     * @param reload loads the configuration again, when joining has completed the identity
+     * @param kubernetes null unless this agent joins by its ServiceAccount
      */
     public record Enrolled(
             OwnIdentity identity,
+            String name,
             boolean founds,
             boolean moves,
             long certificateSeconds,
             @Nullable InvitationText invitation,
             List<StoreEndpoint> further,
             boolean nameGiven,
-            Callable<AgentConfig> reload) {
+            @Nullable KubernetesConfig kubernetes,
+            Reload reload) {
+        /** Loads the configuration again, when joining has completed the identity. */
+        public interface Reload {
+            /** @param founds whether to add {@code --init} */
+            AgentConfig load(boolean founds) throws ConfigException;
+        }
+
         /** Omits the invitation. */
         @Override
         public String toString() {

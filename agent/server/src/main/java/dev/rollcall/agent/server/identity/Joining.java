@@ -2,15 +2,20 @@ package dev.rollcall.agent.server.identity;
 
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.config.ConfiguredRole;
+import dev.rollcall.agent.server.config.KubernetesConfig;
 import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.storeclient.identity.OwnIdentity;
 import dev.rollcall.agent.storeclient.identity.TrustClient;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.HostResolver;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
 import dev.rollcall.storage.api.EtcdException;
+import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.InvitationText;
 import dev.rollcall.storage.api.TrustErrors;
 import dev.rollcall.storage.sqlite.DataDirectory;
@@ -23,44 +28,47 @@ import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Enrolls the key of this host with its invitation, before the agent starts. Blocks. */
+/** Enrolls the key of this host with its invitation or its ServiceAccount, before the agent starts. Blocks. */
 public final class Joining {
     private static final Logger log = LoggerFactory.getLogger(Joining.class);
+
+    /** A pod must start during an outage too. After this time, {@link Renewals} enrolls it. */
+    private static final long POD_WAIT_MS = 4_000;
 
     private final AgentConfig config;
     private final AgentConfig.Enrolled enrolled;
     private final OwnIdentity identity;
-    private final InvitationText invitation;
     private final Vertx vertx;
+    private final Backoff backoff = new Backoff(200, 5_000, new Random());
+    private String reported = "";
 
-    private Joining(AgentConfig config, AgentConfig.Enrolled enrolled, InvitationText invitation, Vertx vertx) {
+    private Joining(AgentConfig config, AgentConfig.Enrolled enrolled, Vertx vertx) {
         this.config = config;
         this.enrolled = enrolled;
         this.identity = enrolled.identity();
-        this.invitation = invitation;
         this.vertx = vertx;
     }
 
     /**
      * Returns the configuration with the complete identity. An invitation that this host has used is not needed again.
      *
-     * @throws StartException if the cluster refuses the invitation
+     * @throws StartException if the cluster refuses this host
      */
     public static AgentConfig complete(AgentConfig config) {
         AgentConfig.Enrolled enrolled = config.enrolled();
-        InvitationText invitation = enrolled == null ? null : enrolled.invitation();
-        if (enrolled == null
-                || invitation == null
-                || InvitationLine.id(invitation)
-                        .equals(enrolled.identity().enrollment().getInvitation())) {
+        if (enrolled == null || enrolled.founds() || !mayHaveToEnroll(enrolled)) {
             return config;
         }
         Vertx vertx = Vertx.vertx(new VertxOptions()
@@ -69,58 +77,118 @@ public final class Joining {
                 .setFileSystemOptions(
                         new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
         try {
-            new Joining(config, enrolled, invitation, vertx).join();
-            return enrolled.reload().call();
+            return enrolled.reload().load(new Joining(config, enrolled, vertx).joinOrFound());
         } catch (IOException e) {
             throw new StartException(
                     "cannot write " + enrolled.identity().directory() + " (" + e + "): set --data-dir", e);
-        } catch (RuntimeException e) {
-            throw e;
-        } catch (Exception e) {
-            throw new StartException(String.valueOf(e.getMessage()), e);
+        } catch (ConfigException e) {
+            throw new StartException(e.line(), e);
         } finally {
             vertx.close();
         }
     }
 
-    private void join() throws IOException {
+    private static boolean mayHaveToEnroll(AgentConfig.Enrolled enrolled) {
+        KubernetesConfig pod = enrolled.kubernetes();
+        InvitationText invitation = enrolled.invitation();
+        return pod != null
+                ? pod.accounts() != null || !enrolled.identity().isEnrolled()
+                : invitation != null
+                        && !InvitationLine.id(invitation)
+                                .equals(enrolled.identity().enrollment().getInvitation());
+    }
+
+    /** Returns whether this agent has to found the cluster instead. */
+    private boolean joinOrFound() throws IOException {
+        KubernetesConfig pod = enrolled.kubernetes();
+        if (pod == null) {
+            join(Objects.requireNonNull(enrolled.invitation()));
+        } else if (pod.accounts() == null) {
+            joinAsPod();
+        } else {
+            InvitationText published = awaitPublished(new KubernetesApi(vertx, pod));
+            if (published == null) {
+                return !identity.isEnrolled();
+            }
+            join(published);
+        }
+        return false;
+    }
+
+    private void joinAsPod() throws IOException {
+        try {
+            use(await(enroll(vertx, config, enrolled).timeout(POD_WAIT_MS, TimeUnit.MILLISECONDS)));
+        } catch (EtcdException e) {
+            log.warn("joining: will retry: {}", reason(e));
+        }
+    }
+
+    /** Returns null for the first voter of a new cluster, and for one that can start without the API server. */
+    private @Nullable InvitationText awaitPublished(KubernetesApi api) {
+        while (true) {
+            try {
+                InvitationText published = await(api.invitation());
+                if (published != null
+                        || identity.isEnrolled()
+                        || config.identity().name().endsWith("-0")) {
+                    return published;
+                }
+                pause("the first voter has not founded the cluster yet");
+            } catch (EtcdException e) {
+                if (identity.isEnrolled()) {
+                    return null;
+                }
+                pause(reason(e));
+            }
+        }
+    }
+
+    private void join(InvitationText invitation) throws IOException {
         Path data = config.storage().dataDir();
         if (!identity.isEnrolled() && DataDirectory.isUsed(data)) {
-            throw new StartException(data + " has the store of another cluster: join with another --data-dir");
+            throw new StartException(
+                    data + " has a store: start its voter with --init, or join with another --data-dir");
         }
         if (identity.isEnrolled() && identity.roster().getCluster() != invitation.getCluster()) {
             throw new StartException("the invitation is of another cluster than the identity in " + identity.directory()
                     + ": to leave that cluster, delete " + data + " or use another --data-dir");
         }
-        if (identity.isEnrolled() && !hasLostEnrollment()) {
+        if (identity.isEnrolled() && !hasLostEnrollment(invitation)) {
             changeRights();
             return;
         }
         // The member in it was removed, or belongs to a store that a restore has replaced.
         DataDirectory.setAside(data);
-        Backoff backoff = new Backoff(200, 5_000, new Random());
-        String reported = "";
+        identity.saveKey();
         while (true) {
             try {
-                enroll();
+                use(await(enroll(vertx, config, enrolled)));
                 return;
             } catch (EtcdException e) {
                 if (TrustErrors.isRevoked(e)) {
                     identity.discard();
                 } else if (TrustClient.isRefusal(e)) {
                     throw new StartException(reason(e), e);
-                } else if (!reported.equals(reason(e))) {
-                    reported = reason(e);
-                    log.warn("joining: will retry: {}", reported);
+                } else {
+                    pause(reason(e));
                 }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(backoff.nextDelayMs()));
             }
         }
     }
 
-    private boolean hasLostEnrollment() throws IOException {
+    private void pause(String reason) {
+        if (!reason.equals(reported)) {
+            reported = reason;
+            log.warn("joining: will retry: {}", reason);
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(backoff.nextDelayMs()));
+    }
+
+    private boolean hasLostEnrollment(InvitationText invitation) throws IOException {
         try {
-            identity.apply(await(client().renew(identity.renewal().build())));
+            TrustClient client = TrustClient.of(vertx, invitation, enrolled.further(), identity.key());
+            identity.apply(await(
+                    client.renew(identity.renewal().addAllHosts(hosts(config)).build())));
             return false;
         } catch (EtcdException e) {
             return TrustErrors.isRevoked(e) || TrustErrors.isUnknownKey(e);
@@ -130,7 +198,9 @@ public final class Joining {
     /** A host that has an identity starts with it, whatever is wrong with a further invitation. */
     private void changeRights() throws IOException {
         try {
-            enroll();
+            if (enrolled.invitation() != null) {
+                use(await(enroll(vertx, config, enrolled)));
+            }
         } catch (EtcdException e) {
             log.warn(
                     "this host keeps the rights of its earlier invitation, because the new one has failed: {}",
@@ -138,15 +208,38 @@ public final class Joining {
         }
     }
 
-    private void enroll() throws IOException {
-        identity.saveKey();
-        identity.apply(
-                await(client().enroll(request(config).setInvitation(invitation).setNameGiven(enrolled.nameGiven()))));
+    private void use(CertificateResponse response) throws IOException {
+        identity.apply(response);
         log.info("joined as {}; its key is in {}", identity.enrollment().getUsers(0), identity.directory());
     }
 
-    private TrustClient client() {
-        return TrustClient.of(vertx, invitation, enrolled.further(), identity.key());
+    /** Makes one attempt, with the invitation or with the ServiceAccount. */
+    static Future<CertificateResponse> enroll(Vertx vertx, AgentConfig config, AgentConfig.Enrolled enrolled) {
+        KubernetesConfig pod = enrolled.kubernetes();
+        Future<@Nullable InvitationText> invitation = pod == null
+                ? Future.succeededFuture(enrolled.invitation())
+                : new KubernetesApi(vertx, pod).invitation();
+        Callable<EnrollRequest.Builder> request = () -> {
+            enrolled.identity().saveKey();
+            return pod == null
+                    ? request(config).setNameGiven(enrolled.nameGiven())
+                    : request(config)
+                            .setName(enrolled.name())
+                            .setNameGiven(true)
+                            .setAccountToken(pod.token("token"));
+        };
+        return invitation.compose(text -> {
+            if (text == null) {
+                return Future.failedFuture("the voters have not published their authority yet");
+            }
+            List<StoreEndpoint> further = Stream.concat(
+                            enrolled.identity().voters().stream(), enrolled.further().stream())
+                    .toList();
+            return vertx.executeBlocking(request, false)
+                    .compose(built -> TrustClient.of(
+                                    vertx, text, further, enrolled.identity().key())
+                            .enroll(built.setInvitation(text)));
+        });
     }
 
     static EnrollRequest.Builder request(AgentConfig config) {
@@ -181,7 +274,8 @@ public final class Joining {
         } catch (CompletionException e) {
             throw call.cause() instanceof EtcdException error
                     ? error
-                    : new StartException(String.valueOf(call.cause()), e);
+                    : new EtcdException(
+                            GrpcStatus.UNAVAILABLE, String.valueOf(call.cause().getMessage()));
         }
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.config.ConfiguredRole;
+import dev.rollcall.agent.server.config.KubernetesConfig;
 import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.storeclient.identity.LocalAgent;
 import dev.rollcall.agent.storeclient.identity.OwnIdentity;
@@ -16,14 +17,15 @@ import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
 import dev.rollcall.storage.api.EtcdException;
-import dev.rollcall.storage.api.InvitationText;
 import dev.rollcall.storage.api.RenewRequest;
+import dev.rollcall.storage.api.Roster;
 import dev.rollcall.storage.api.TrustErrors;
 import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.AsyncResult;
@@ -35,6 +37,7 @@ import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -61,6 +64,7 @@ public final class Renewals {
     /** A certificate is due after half of its life, which leaves three attempts. */
     private static final int CALLS_PER_LIFE = 6;
 
+    private static final int PUBLISH_CALLS = 30;
     private static final long TIMEOUT_MS = 7_000;
 
     private final Vertx vertx;
@@ -76,11 +80,14 @@ public final class Renewals {
     /** Tells this process from another one with a copy of its key. */
     private final long run = new SecureRandom().nextLong() | 1;
 
+    private final Backoff joinAttempts = new Backoff(500, INTERVAL_MS, new Random());
     private boolean recorded;
     private boolean announced;
     private List<String> hosts = List.of();
     private List<String> certifiedHosts = List.of();
     private long calls;
+    private @Nullable Roster published;
+    private long publishedAtCall;
     private int withoutLeader;
     private String reported = "";
     private volatile boolean stopped;
@@ -198,9 +205,10 @@ public final class Renewals {
                 ? vertx.executeBlocking(() -> Joining.hosts(config), false)
                 : Future.succeededFuture(hosts);
         own.onSuccess(current -> hosts = current)
-                .compose(current -> VertxEventLoop.completeOn(loop, enrolled.founds() ? renewOrFound() : renew()))
+                .compose(current -> VertxEventLoop.completeOn(loop, next()))
                 .recover(this::rejoin)
                 .compose(this::apply)
+                .onSuccess(this::publish)
                 .transform(this::askOthersIfAlone)
                 .onComplete(done -> vertx.setTimer(intervalMs(), id -> poll()));
     }
@@ -210,7 +218,10 @@ public final class Renewals {
         long usual = Math.max(
                 soon ? VOTER_INTERVAL_MS : INTERVAL_MS, voter ? 0 : crowd.get().routineMs());
         long lifeMs = TimeUnit.SECONDS.toMillis(identity.roster().getCertificateSeconds());
-        return identity.isEnrolled() ? Math.min(usual, lifeMs / CALLS_PER_LIFE) : usual;
+        // The API server must outlast the attempts of thousands of pods.
+        return identity.isEnrolled()
+                ? Math.min(usual, lifeMs / CALLS_PER_LIFE)
+                : Math.max(usual, joinAttempts.nextDelayMs());
     }
 
     private RenewRequest request() {
@@ -232,11 +243,32 @@ public final class Renewals {
 
     /** An ephemeral host that was cut off for long has been forgotten. */
     private Future<CertificateResponse> rejoin(Throwable failure) {
-        InvitationText invitation = enrolled.invitation();
-        return invitation != null && identity.enrollment().getEphemeral() && TrustErrors.isUnknownKey(failure)
-                ? new TrustClient(vertx, voters(), identity.tls())
-                        .enroll(Joining.request(config).setInvitation(invitation))
+        boolean mayJoin = enrolled.invitation() != null || enrolled.kubernetes() != null;
+        return mayJoin && identity.enrollment().getEphemeral() && TrustErrors.isUnknownKey(failure)
+                ? Joining.enroll(vertx, config, enrolled)
                 : Future.failedFuture(failure);
+    }
+
+    private Future<CertificateResponse> next() {
+        if (enrolled.founds()) {
+            return renewOrFound();
+        }
+        return identity.isEnrolled() ? renew() : Joining.enroll(vertx, config, enrolled);
+    }
+
+    /** Tells pods the authority and the voters. It is repeated, because an operator or Helm can replace the ConfigMap. */
+    private void publish(CertificateResponse response) {
+        KubernetesConfig pod = enrolled.kubernetes();
+        Roster roster = identity.roster();
+        boolean due = !roster.equals(published) || calls - publishedAtCall >= PUBLISH_CALLS;
+        if (pod != null && voter && response.getHasLeader() && roster.getVotersCount() > 0 && due) {
+            published = roster;
+            publishedAtCall = calls;
+            vertx.executeBlocking(identity::publicInvitation, false)
+                    .compose(new KubernetesApi(vertx, pod)::publish)
+                    .onFailure(cause ->
+                            log.warn("no new pod can join: {}; check the Role of the voters", Joining.reason(cause)));
+        }
     }
 
     private List<StoreEndpoint> voters() {

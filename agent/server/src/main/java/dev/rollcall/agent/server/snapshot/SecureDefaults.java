@@ -6,7 +6,11 @@ import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.HostName;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.storage.api.Enrollment;
+import dev.rollcall.storage.api.HolderKind;
+import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.member.MemberRow;
+import dev.rollcall.storage.row.AuthRow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,6 +44,19 @@ final class SecureDefaults {
                     .findFirst()
                     .orElseGet(TrustFlags::peerUrl);
             flags.putIfAbsent("initial-advertise-peer-urls", peer.toString());
+        }
+    }
+
+    /** Lets {@code --init} enroll a new key if the restored store has revoked that of the directory, or does not know it. */
+    static void discardUnknownKey(Path data, List<AuthRow> written) throws IOException {
+        OwnIdentity identity = OwnIdentity.open(data.resolve(OwnIdentity.IN_DATA));
+        Enrollment kept = AuthState.EMPTY
+                .with(written)
+                .trust()
+                .enrollments()
+                .get(identity.key().fingerprint());
+        if (kept == null || kept.getKind() != HolderKind.VOTER) {
+            identity.discard();
         }
     }
 }

@@ -277,6 +277,10 @@ public final class SnapshotFiles {
         RestorePlan plan = new RestorePlan(
                 member, snapshot, bump, line -> notes.append("\n").append(line));
         SavedSnapshot.Restored restored = snapshot.restore(member.dataDir(), replace, plan);
+        if (!secure.isEmpty()) {
+            SecureDefaults.discardUnknownKey(
+                    member.dataDir(), restored.settings().auth());
+        }
         MemberIdentity owner = restored.settings().owner();
         long added = restored.settings().revisionBump();
         return "created " + member.dataDir() + " for member " + Long.toHexString(owner.memberId())

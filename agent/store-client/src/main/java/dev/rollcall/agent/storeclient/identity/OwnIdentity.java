@@ -7,6 +7,7 @@ import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.Enrollment;
+import dev.rollcall.storage.api.InvitationText;
 import dev.rollcall.storage.api.RenewRequest;
 import dev.rollcall.storage.api.Roster;
 import dev.rollcall.storage.files.AtomicFile;
@@ -125,6 +126,20 @@ public final class OwnIdentity {
             String name, ClusterTls.Use use, TlsSettings.Protocols protocols, @Nullable TlsCredentials outside)
             throws IOException {
         return TlsCredentials.ofCluster(name, use, protocols, this::tls, outside);
+    }
+
+    /** Returns an invitation without a secret, which tells a pod how to find and to verify the voters. */
+    public InvitationText publicInvitation() throws IOException {
+        Roster roster = roster();
+        return InvitationText.newBuilder()
+                .setCluster(roster.getCluster())
+                .setAuthority(HolderKey.hash(
+                        HolderKey.fingerprints(roster.getAuthorities()).get(0)))
+                .addAllVoters(roster.getVotersList())
+                .addAllOutsideKeys(roster.getOutsideKeysList().stream()
+                        .map(HolderKey::hash)
+                        .toList())
+                .build();
     }
 
     /** Returns a request that describes the certificate and the roster of this identity. */

@@ -73,6 +73,17 @@ public final class Roles {
         return role("site-" + site, List.of(prefix(Permission.Type.READ, "rollcall/instances/")));
     }
 
+    /** Returns the role that may register every service. */
+    public static Role ofAllServices() {
+        return role(
+                SERVICE + "*", List.of(readsAll(), writable("rollcall/instances/"), writable("rollcall/endpoints/")));
+    }
+
+    /** Returns the role for the bookkeeping of the sync with a Kubernetes cluster. */
+    public static Role ofImports(String cluster) {
+        return role("imports-" + cluster, List.of(writable("rollcall/imports/" + cluster + "/")));
+    }
+
     /** Returns the role that may only look up. */
     public static Role ofReaders() {
         return role("rollcall-reader", List.of(readsAll()));

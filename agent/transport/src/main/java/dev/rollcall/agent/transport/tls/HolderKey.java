@@ -1,5 +1,6 @@
 package dev.rollcall.agent.transport.tls;
 
+import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.files.Sha256;
 import java.io.IOException;
@@ -60,6 +61,11 @@ public final class HolderKey {
 
     public static String fingerprint(Certificate certificate) {
         return fingerprint(certificate.getPublicKey().getEncoded());
+    }
+
+    /** Returns the SHA-256 in a fingerprint. */
+    public static ByteString hash(String fingerprint) {
+        return ByteString.copyFrom(HexFormat.of().parseHex(fingerprint.substring(UserNames.KEY.length())));
     }
 
     /** Returns the fingerprints of the keys in certificates. */

@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +63,12 @@ public final class ConfigLoader {
      */
     public static AgentConfig load(String[] args, Map<String, String> environment) throws ConfigException {
         return new ConfigLoader(Settings.read(List.of(args), environment), environment)
-                .load(() -> load(args, environment));
+                .load(founds -> load(
+                        founds
+                                ? Stream.concat(Stream.of(args), Stream.of("--init"))
+                                        .toArray(String[]::new)
+                                : args,
+                        environment));
     }
 
     /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
@@ -72,7 +76,7 @@ public final class ConfigLoader {
         return Settings.setsAnyFlag(TextFile.variables(environment));
     }
 
-    private AgentConfig load(Callable<AgentConfig> again) throws ConfigException {
+    private AgentConfig load(AgentConfig.Enrolled.Reload again) throws ConfigException {
         String hostName = HostName.of(environment);
         AgentConfig.Enrolled enrolled = TrustFlags.read(settings, environment, hostName, again);
         List<String> join = settings.value(Flag.JOIN, List.of(), ConfigLoader::endpoints);

@@ -49,6 +49,24 @@ public enum Flag {
             "",
             "File with an invitation, which the list of processes then does not show.",
             Trait.OURS),
+    JOIN_KUBERNETES(
+            Section.AGENT,
+            "NAMESPACE/NAME",
+            "",
+            "Join by the ServiceAccount of this pod. Names the ConfigMap in which the voters publish their authority.",
+            Trait.OURS),
+    KUBERNETES_CREDENTIALS(
+            Section.AGENT,
+            "DIR",
+            "/var/run/secrets/rollcall",
+            "Directory with the pod's token for the voters, and api-token and ca.crt for the API server.",
+            Trait.OURS),
+    SERVICE_ACCOUNTS_FILE(
+            Section.AGENT,
+            "FILE",
+            "",
+            "Makes this pod a voter, and says which ServiceAccounts may join, with which services. Changes need no restart.",
+            Trait.OURS),
     LISTEN_CLIENT_URLS(
             Section.AGENT,
             "URL,..",

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.server.config.flags;
 
 import dev.rollcall.agent.server.config.AgentConfig;
+import dev.rollcall.agent.server.config.KubernetesConfig;
 import dev.rollcall.agent.server.config.UnixSocketUrl;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.storeclient.identity.OwnIdentity;
@@ -24,7 +25,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -48,11 +48,13 @@ public final class TrustFlags {
             Flag.INSECURE, Flag.CERTIFICATE_TTL, Flag.CIPHER_SUITES, Flag.TLS_MIN_VERSION, Flag.TLS_MAX_VERSION);
 
     private final Settings settings;
-    private final boolean founds;
+    private final @Nullable KubernetesConfig pod;
+    private boolean founds;
     private final List<StoreEndpoint> further = new ArrayList<>();
     private @Nullable InvitationText invitation;
 
-    private TrustFlags(Settings settings) throws ConfigException {
+    private TrustFlags(Settings settings, Map<String, String> environment) throws ConfigException {
+        this.pod = KubernetesFlags.read(settings, environment);
         this.settings = settings;
         this.founds = settings.bool(Flag.INIT, false);
     }
@@ -63,17 +65,17 @@ public final class TrustFlags {
      * @param reload loads the configuration again, when joining has completed the identity
      */
     static AgentConfig.@Nullable Enrolled read(
-            Settings settings, Map<String, String> environment, String hostName, Callable<AgentConfig> reload)
+            Settings settings, Map<String, String> environment, String hostName, AgentConfig.Enrolled.Reload reload)
             throws ConfigException {
-        TrustFlags flags = new TrustFlags(settings);
+        TrustFlags flags = new TrustFlags(settings, environment);
         flags.readInvitation();
-        if (!flags.founds) {
+        if (!flags.founds && !flags.isVoterPod()) {
             settings.refuse(
                     Flag.CERTIFICATE_TTL,
                     "is for the founding of a cluster: add --init, or use 'rollcall certs rotate --ttl'");
         }
         String name = settings.value(Flag.NAME, "default", text -> text);
-        boolean asked = flags.founds || flags.invitation != null;
+        boolean asked = flags.founds || flags.invitation != null || flags.pod != null;
         Path data = Path.of(settings.value(Flag.DATA_DIR, name + ".rollcall", text -> text));
         if (asked && !settings.has(Flag.DATA_DIR)) {
             Path usual = data;
@@ -120,6 +122,10 @@ public final class TrustFlags {
         return state.resolve(name + ".rollcall");
     }
 
+    private boolean isVoterPod() {
+        return pod != null && pod.accounts() != null;
+    }
+
     private void readInvitation() throws ConfigException {
         Settings.Setting join = settings.get(Flag.JOIN);
         Settings.Setting file = settings.get(Flag.JOIN_FILE);
@@ -139,6 +145,9 @@ public final class TrustFlags {
     }
 
     private void accept(Settings.Setting source, String line) throws ConfigException {
+        if (pod != null) {
+            throw source.wrong("an invitation contradicts " + Flag.JOIN_KUBERNETES + ": drop one of the two");
+        }
         if (invitation != null || founds) {
             throw source.wrong(
                     founds ? "an invitation contradicts --init: drop one of the two" : "give only one invitation");
@@ -154,7 +163,7 @@ public final class TrustFlags {
         }
     }
 
-    private AgentConfig.Enrolled imply(Path data, String hostName, Callable<AgentConfig> reload)
+    private AgentConfig.Enrolled imply(Path data, String hostName, AgentConfig.Enrolled.Reload reload)
             throws ConfigException {
         OwnIdentity identity;
         try {
@@ -162,6 +171,8 @@ public final class TrustFlags {
         } catch (IOException e) {
             throw new ConfigException(String.valueOf(e.getMessage()));
         }
+        // All voters of a StatefulSet have the same flags, also one whose volume was restored.
+        founds |= isVoterPod() && !identity.isEnrolled() && DataDirectory.isUsed(data);
         requireStartable(identity, data);
         boolean hasStore = founds && !ClusterFlags.isFirstStart(data);
         for (Flag flag : Flag.values()) {
@@ -177,10 +188,14 @@ public final class TrustFlags {
                 ? null
                 : invitation;
         boolean voter = founds
+                || isVoterPod()
                 || identity.enrollment().getKind() == HolderKind.VOTER
                 || (fresh != null && fresh.getKind() == HolderKind.VOTER);
         boolean nameGiven = settings.has(Flag.NAME);
-        implyName(identity, hostName, fresh != null);
+        if (pod == null || voter) {
+            implyName(identity, hostName, fresh != null);
+        }
+        String name = pod == null || voter ? String.valueOf(settings.text(Flag.NAME)) : KubernetesFlags.hostName(pod);
         settings.imply(Flag.DATA_DIR, data.toString());
         implyRole(identity, voter);
         implyListeners(voter, data);
@@ -190,7 +205,7 @@ public final class TrustFlags {
         }
         boolean moves = hasStore && (settings.bool(Flag.INSECURE, false) || hasOutsideTls(settings));
         return new AgentConfig.Enrolled(
-                identity, founds, moves, seconds, invitation, List.copyOf(further), nameGiven, reload);
+                identity, name, founds, moves, seconds, invitation, List.copyOf(further), nameGiven, pod, reload);
     }
 
     private void requireStartable(OwnIdentity identity, Path data) throws ConfigException {
@@ -199,7 +214,7 @@ public final class TrustFlags {
                     + " has the identity of a cluster, but not its store. Start without --init to stay"
                     + " in that cluster, or restore a backup. To found another one, use another --data-dir");
         }
-        if (!founds && invitation == null && !identity.isEnrolled()) {
+        if (!founds && invitation == null && pod == null && !identity.isEnrolled()) {
             throw new ConfigException(
                     "the first start with " + data + " is not complete: repeat it with its --init or its invitation");
         }
@@ -231,7 +246,7 @@ public final class TrustFlags {
         Settings.Setting join = settings.given().remove(Flag.JOIN);
         for (String part : join == null ? List.<String>of() : Values.list(join.value())) {
             if (join != null && !InvitationLine.isOne(part)) {
-                if (founds || part.startsWith("http://")) {
+                if ((founds && pod == null) || part.startsWith("http://")) {
                     throw join.wrong(
                             founds
                                     ? "contradicts --init: drop one of the two"
@@ -240,6 +255,9 @@ public final class TrustFlags {
                 further.add(
                         StoreEndpoint.parse(join.parse(part, Values::endpoint)).withTls());
             }
+        }
+        if (pod != null && further.isEmpty()) {
+            further.add(new StoreEndpoint(pod.name() + "." + pod.namespace() + ".svc", 2379, true));
         }
         if (!alone) {
             List<StoreEndpoint> known = identity.voters().isEmpty() && invitation != null

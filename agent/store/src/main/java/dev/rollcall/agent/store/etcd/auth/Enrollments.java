@@ -108,17 +108,29 @@ public final class Enrollments {
         if (!fingerprint.equals(HolderKey.fingerprint(request.getPublicKey().toByteArray()))) {
             throw TrustErrors.refusal("the public key is not that of the connection");
         }
+        if (request.hasGranted() && !context.isInternal()) {
+            throw EtcdError.PERMISSION_DENIED.exception();
+        }
+        if (!request.getAccountToken().isEmpty()) {
+            throw TrustErrors.refusal("this voter admits no pods: give it --service-accounts-file");
+        }
         return shared.awaitReadIndex(context)
                 .compose(current -> {
-                    String id = HexFormat.of()
-                            .formatHex(request.getInvitation().getId().toByteArray());
+                    Invitation granted = request.getGranted().getInvitation();
+                    String id = request.hasGranted()
+                            ? granted.getId()
+                            : HexFormat.of()
+                                    .formatHex(request.getInvitation().getId().toByteArray());
                     Enrollment known = trust().enrollments().get(fingerprint);
                     // A host that was killed during its join completes it, whatever has become of the invitation.
                     return known != null
                                     && !id.isEmpty()
                                     && known.getInvitation().equals(id)
                             ? Future.succeededFuture()
-                            : admit(verified(id, request.getInvitation(), context), request, context);
+                            : admit(
+                                    request.hasGranted() ? granted : verified(id, request.getInvitation(), context),
+                                    request,
+                                    context);
                 })
                 .compose(enrolled -> firstCertificate(request));
     }
@@ -161,6 +173,7 @@ public final class Enrollments {
         Function<String, Future<CommandResult>> enrollAs = chosen -> propose(
                 CommandKind.ENROLL,
                 Holders.command(invitation, chosen, request.getPublicKey(), holding)
+                        .addAllRoles(request.getGranted().getRolesList())
                         .build(),
                 Principal.ANONYMOUS.provenAt(context.remote()),
                 shared.timeoutMs(context));
@@ -170,7 +183,7 @@ public final class Enrollments {
             }
             // An ephemeral host comes back with a new key, while its last one is still enrolled.
             String key = provenKey(context);
-            return invitation.getEphemeral()
+            return invitation.getEphemeral() && !named
                     ? enrollAs.apply(name + "-" + key.substring(key.length() - SUFFIX_CHARACTERS))
                     : Future.failedFuture(TrustErrors.refusal("another host has the name " + name
                             + ": choose another --name. If this one replaces it, use the invitation of '"

@@ -10,7 +10,6 @@ import dev.rollcall.storage.api.Enrollment;
 import dev.rollcall.storage.api.HolderKind;
 import dev.rollcall.storage.api.Holding;
 import dev.rollcall.storage.api.TrustErrors;
-import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.auth.TrustState;
 import java.io.IOException;
 import java.security.PublicKey;
@@ -126,13 +125,10 @@ final class Issuer {
     /** Returns what an invitation knows of an authority. */
     static ByteString hash(AuthorityRecord authority) {
         try {
-            return hash(HolderKey.fingerprints(authority.getCertificate()).get(0));
+            return HolderKey.hash(
+                    HolderKey.fingerprints(authority.getCertificate()).get(0));
         } catch (IOException e) {
             throw new IllegalStateException("the stored authority cannot be read", e);
         }
-    }
-
-    static ByteString hash(String fingerprint) {
-        return ByteString.copyFrom(HexFormat.of().parseHex(fingerprint.substring(UserNames.KEY.length())));
     }
 }

@@ -6,6 +6,7 @@ import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.Roles;
+import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.AuditRecord;
 import dev.rollcall.storage.api.AuditRequest;
@@ -97,7 +98,8 @@ public record TrustService(SharedComponents shared) {
                 .setSecret(random(SECRET_BYTES))
                 .setKind(request.getKind())
                 .addAllVoters(voters)
-                .addAllOutsideKeys(outsideKeys(trust).stream().map(Issuer::hash).toList())
+                .addAllOutsideKeys(
+                        outsideKeys(trust).stream().map(HolderKey::hash).toList())
                 .build();
         Invitation.Builder invitation = Invitation.newBuilder()
                 .setId(HexFormat.of().formatHex(text.getId().toByteArray()))
