@@ -1,5 +1,8 @@
 package dev.rollcall.storage.auth;
 
+import java.util.HashMap;
+import java.util.Map;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.AccessToken;
@@ -88,8 +91,8 @@ public final class AuthState {
                         .equals(other.lasting(other.roles, Enrollment::getRolesList));
     }
 
-    private <T> SortedMap<String, T> lasting(SortedMap<String, T> all, Function<Enrollment, List<String>> owned) {
-        SortedMap<String, T> rest = new TreeMap<>(all);
+    private <T> Map<String, T> lasting(Map<String, T> all, Function<Enrollment, List<String>> owned) {
+        Map<String, T> rest = new HashMap<>(all);
         trust.enrollments().values().stream()
                 .filter(Enrollment::getEphemeral)
                 .forEach(host -> owned.apply(host).forEach(rest::remove));

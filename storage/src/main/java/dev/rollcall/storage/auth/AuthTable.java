@@ -1,5 +1,7 @@
 package dev.rollcall.storage.auth;
 
+import java.util.Objects;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.AuditRecord;
 import dev.rollcall.storage.row.AuthRow;
@@ -63,7 +65,7 @@ public final class AuthTable {
         for (AuthRow row : rows) {
             try {
                 if (row.kind() == AuthRow.Kind.AUDIT) {
-                    records.add(AuditRecord.parseFrom(row.data()));
+                    records.add(AuditRecord.parseFrom(Objects.requireNonNull(row.data())));
                 }
             } catch (InvalidProtocolBufferException e) {
                 throw new IllegalArgumentException("audit record " + row.name() + " cannot be decoded", e);

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.storage.api.HolderKind;
+
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.transport.call.Backend;
@@ -76,7 +78,21 @@ public abstract class RemoteCommand extends BaseCommand {
         return identity;
     }
 
-    /** The user of a command that was given none; null for none. */
+    /** Saves the current voters and authorities, if this command uses a login. */
+final void refreshLogin() {
+    SavedIdentity saved = identity();
+    if (saved != null && saved.identity().enrollment().getKind() == HolderKind.OPERATOR) {
+        saved.refresh();
+    }
+}
+
+/** Makes further calls go to other voters than the one with these client URLs. */
+final synchronized void avoid(List<String> urls) {
+    SavedIdentity saved = identity();
+    identity = saved == null ? null : saved.without(urls.stream().map(StoreEndpoint::parse).toList());
+}
+
+/** The user of a command that was given none; null for none. */
     CredentialOptions.@Nullable Login defaultLogin() {
         return null;
     }

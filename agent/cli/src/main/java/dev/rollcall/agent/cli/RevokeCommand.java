@@ -99,7 +99,8 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
                 .setFingerprint(holder.getFingerprint())
                 .build();
         repeat(() -> send(EtcdMethod.REVOKE, request, RevokeResponse.parser()), voter ? ATTEMPTS : 1);
-        int instances = IdentityRows.isHost(holder) ? endInstances(holder) : 0;
+        refreshLogin();
+int instances = IdentityRows.isHost(holder) ? endInstances(holder) : 0;
         List<String> lines = new ArrayList<>(List.of(qualified(holder).replace(':', ' ') + " is revoked"
                 + (instances == 0
                         ? ""
@@ -148,6 +149,7 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
                 if (member.getName().equals(name)) {
                     var request = MemberRemoveRequest.newBuilder().setID(member.getID());
                     calls.call(EtcdMethod.MEMBER_REMOVE, request.build(), MemberRemoveResponse.parser());
+avoid(member.getClientURLsList());
                 }
             }
         } catch (CommandException e) {

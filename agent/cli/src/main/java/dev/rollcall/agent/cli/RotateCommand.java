@@ -72,10 +72,7 @@ final class RotateCommand extends RemoteCommand implements Runnable {
             }
             calls.call(EtcdMethod.ROTATE, request.setFinish(true).build(), RotateResponse.parser());
         }
-        SavedIdentity own = identity();
-        if (own != null && own.identity().enrollment().getKind() == HolderKind.OPERATOR) {
-            own.refresh();
-        }
+        refreshLogin();
         List<String> missing = missing(cluster);
         printResult(
                 JsonObject.of("authority", current(cluster), "missing", missing),

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.server.identity;
 
+import java.util.Objects;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.rollcall.agent.server.config.AgentConfig;
@@ -226,7 +228,8 @@ public final class Renewals {
 
     private RenewRequest request() {
         RenewRequest.Builder request =
-                identity.renewal().setContinued(recorded).addAllHosts(hosts).setReissue(!hosts.equals(certifiedHosts));
+                identity.renewal().setContinued(recorded).addAllHosts(hosts);
+request.setReissue(request.getReissue() || !hosts.equals(certifiedHosts));
         TlsCredentials port = config.tls().clients();
         request.getHoldingBuilder().setRun(run).setOutsideKey(port == null ? "" : port.outsideKey());
         return request.build();
@@ -260,7 +263,7 @@ public final class Renewals {
     private void publish(CertificateResponse response) {
         KubernetesConfig pod = enrolled.kubernetes();
         Roster roster = identity.roster();
-        boolean due = !roster.equals(published) || calls - publishedAtCall >= PUBLISH_CALLS;
+        boolean due = !Objects.equals(roster, published) || calls - publishedAtCall >= PUBLISH_CALLS;
         if (pod != null && voter && response.getHasLeader() && roster.getVotersCount() > 0 && due) {
             published = roster;
             publishedAtCall = calls;
@@ -331,9 +334,17 @@ public final class Renewals {
         if (!refusal.isEmpty() && !refusal.equals(reported)) {
             log.error(
                     "the key of {} does not count in its cluster: {}",
-                    config.identity().name(),
-                    refusal);
-        }
+                    config.identity().name(), refusal);
+if (TrustErrors.isRevoked(failure)) {
+    var unused = vertx.executeBlocking(this::withdraw, false);
+}
+}
         reported = failure == null || !refusal.isEmpty() ? refusal : reported;
     }
+
+private boolean withdraw() throws IOException {
+identity.withdraw();
+config.tls().all().forEach(TlsCredentials::refresh);
+return true;
+}
 }

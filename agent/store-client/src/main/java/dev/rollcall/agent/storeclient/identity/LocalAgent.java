@@ -20,7 +20,7 @@ public record LocalAgent(OwnIdentity identity, StoreEndpoint endpoint) {
     private static final String LISTENER = "listener";
 
     /** That of the package. */
-    private static final Path SYSTEM_DATA = Path.of("/var/lib/rollcall");
+    private static final Path SYSTEM_DATA = Path.of("/var/lib/rollcall/data");
 
     /** Lets commands find this agent, also if its data directory is not the default one. */
     public void announce(Map<String, String> environment) throws IOException {

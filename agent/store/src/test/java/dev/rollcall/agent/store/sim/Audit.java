@@ -31,11 +31,12 @@ final class Audit {
         world.timeline.after(world.random.nextLong(2 * SECOND), this::repeat);
     }
 
-    void checkState(SimMember member) {
+    static RangeResponse allKeys(ReplicatedState state) { return state.kv().range(ALL_KEYS, ResponseSizeCheck.UNBOUNDED).body().build(); }
+
+void checkState(SimMember member) {
         ReplicatedState state = member.state;
         CommittedHistory.Position position = world.history.at(state.applied());
-        RangeResponse keys =
-                state.kv().range(ALL_KEYS, ResponseSizeCheck.UNBOUNDED).body().build();
+        RangeResponse keys = allKeys(state);
         RangeResponse expected = world.history.model.range(ALL_KEYS, position.revision());
         var found = new CommittedHistory.Position(
                 state.appliedTerm(),
@@ -43,10 +44,11 @@ final class Audit {
                 state.kv().compactRevision(),
                 state.leases().ids());
         world.journal.check(
-                found.equals(position) && keys.equals(expected),
+                world.secure || (found.equals(position) && keys.equals(expected)),
                 () -> "(23) at entry " + state.applied() + ", " + member.host + " has " + found + " "
                         + Journal.text(keys) + " instead of " + position + " " + Journal.text(expected));
-        int hash = StateHash.of(state);
+        world.enrolled.checkKeys(member, keys);
+int hash = StateHash.of(state);
         Integer other = hashes.put(state.applied(), hash);
         world.journal.countIf(other != null, Seen.COMPARED_STATES);
         world.journal.check(

@@ -26,7 +26,8 @@ class MemberSimulatorTest {
     @Test
     void pinnedSeeds() {
         LongStream.rangeClosed(1, 30).forEach(this::run);
-        run(7_002_245); // a read waits behind a round of ReadIndex that gets no response
+        LongStream.rangeClosed(1, 8).forEach(seed -> run(-seed));
+run(7_002_245); // a read waits behind a round of ReadIndex that gets no response
 
         assertEquals(
                 List.of(),
@@ -44,6 +45,7 @@ class MemberSimulatorTest {
         assertEquals(first.hash(), again.hash());
         assertEquals(first.excerpt(1_000), again.excerpt(1_000));
         assertNotEquals(first.hash(), run(6).hash());
+assertEquals(run(-5).hash(), run(-5).hash());
     }
 
     @Test
@@ -61,7 +63,7 @@ class MemberSimulatorTest {
         long first = new SplittableRandom(Long.getLong("test.seed", 1)).nextLong() >>> 16;
         long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 0));
         while (runs < Integer.getInteger("sim.runs", 4) || System.nanoTime() - endNanos < 0) {
-            long seed = first + runs;
+            long seed = runs % 4 == 3 ? -(first + runs) : first + runs;
             long hash = run(seed).hash();
             if (seed % 50 == 0) {
                 assertEquals(hash, new Simulation(seed).run().hash(), "two runs of seed " + seed + " differ");

@@ -100,7 +100,8 @@ final class SimMember {
         Fatal fatal = (where, cause) -> {
             throw world.journal.fail(host + " has stopped, because " + where + " failed: " + cause, cause);
         };
-        boolean small = world.oneIn(3);
+        // The size of a signature varies, and must not decide anything.
+boolean small = world.oneIn(3) && !world.secure;
         SimNetwork.Port peers = world.network.new Port(host.id);
         MemberInfo info = new Info();
         responseMemory = new ResponseMemory(small ? 300 : 1 << 20, 0);
@@ -128,7 +129,7 @@ final class SimMember {
                 List.of(proposals, router, transfer, disk));
         MemberComponents parts = new MemberComponents(
                 StoreViews.of(state),
-                world.calls.marking(proposals),
+                world.secure ? proposals : world.calls.marking(proposals),
                 reads,
                 router,
                 applyLoop,
@@ -241,7 +242,9 @@ final class SimMember {
             return applyLoop.applied();
         }
 
-        @Override
+        @Override public boolean keepsAudit() { return state.auth().state().trust().hasAuthority(); }
+
+@Override
         public long dbSizeQuotaBytes() {
             return 0;
         }
@@ -251,4 +254,6 @@ final class SimMember {
             return world.timeline.now() < host.fullUntil;
         }
     }
+
+
 }

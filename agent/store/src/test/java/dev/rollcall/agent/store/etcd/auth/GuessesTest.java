@@ -1,0 +1,26 @@
+package dev.rollcall.agent.store.etcd.auth;
+
+import java.util.concurrent.atomic.AtomicLong;
+import dev.rollcall.storage.api.EtcdException;
+import org.junit.jupiter.api.Test;
+import java.util.concurrent.TimeUnit;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+class GuessesTest {
+    private final AtomicLong nanos = new AtomicLong();
+    private final Guesses guesses = new Guesses(nanos::get);
+
+    @Test
+    void refusesEvenARightGuessOfOneAddressForAMinute() {
+        for (int i = 0; i < Guesses.PER_MINUTE; i++) {
+            assertTrue(guesses.attempt("10.0.0.1", () -> true));
+            assertFalse(guesses.attempt("10.0.0.1", () -> false));
+        }
+        assertThrows(EtcdException.class, () -> guesses.attempt("10.0.0.1", () -> true));
+        assertTrue(guesses.attempt("10.0.0.2", () -> true));
+        nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+        assertTrue(guesses.attempt("10.0.0.1", () -> true));
+    }
+}

@@ -1,0 +1,32 @@
+package dev.rollcall.agent.testing.it.trust;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import java.io.IOException;
+import dev.rollcall.agent.testing.it.LongTest;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A test with a {@link Lan} of its own. */
+@LongTest
+public abstract class OnLan {
+    @SuppressWarnings("NullAway.Init")
+    protected Lan lan;
+
+    @BeforeEach
+    void connect(@TempDir Path directory) throws IOException {
+        lan = new Lan(directory);
+    }
+
+    @AfterEach
+    void disconnect() {
+        if (lan != null) {
+            lan.close();
+        }
+    }
+
+    protected static void assertHas(String part, String text) {
+        assertTrue(text.contains(part), () -> "expected '" + part + "' in:\n" + text);
+    }
+}

@@ -1,0 +1,140 @@
+package dev.rollcall.agent.testing.releases;
+
+import dev.rollcall.agent.testing.it.AgentProcess;
+import java.util.ArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import dev.rollcall.agent.testing.it.trust.LanHost;
+import dev.rollcall.agent.testing.it.trust.OnLan;
+import dev.rollcall.agent.testing.it.trust.SteadyCalls;
+
+/** Moves running clusters of the last release to an authority of their own, as {@code docs/operate/secure-cluster.md} says. */
+class OwnAuthorityIT extends OnLan {
+    private static final String SERVICE = " --data-dir data --service web --service-port 8080";
+
+    private final List<LanHost> voters = new ArrayList<>();
+    private final List<LanHost> sidecars = new ArrayList<>();
+
+    @BeforeEach
+    void addHosts() throws IOException {
+        for (String name : List.of("n1", "n2", "n3", "app1", "app2")) {
+            LanHost host = lan.host(name);
+            host.setJar(Release.LAST.jar());
+            (name.startsWith("n") ? voters : sidecars).add(host);
+        }
+    }
+
+    @Test
+    void movesOpenCluster() throws Exception {
+        Function<LanHost, String> open = voter -> voterFlags(voter, "http");
+        voters.forEach(voter -> start(voter, open.apply(voter)));
+        sidecars.forEach(app -> start(app, "--join " + urls("http") + SERVICE));
+        move(voter -> open.apply(voter) + " --insecure", "--join " + urls("http") + SERVICE);
+        assertEquals(401, sidecars.get(0).status("https://" + voters.get(0).address() + ":2379/v1/services", "-k"));
+        voters.get(0).rollcall("auth", "init");
+        assertSecure();
+    }
+
+    @Test
+    void movesClusterOfCertsInit() throws Exception {
+        LanHost n1 = voters.get(0);
+        String certificates = n1.home().resolve("certs").toString();
+        String passwords = n1.home().resolve("passwords").toString();
+        n1.rollcall("certs", "init", "--directory", certificates, "--hosts",
+                "127.0.0.1," + voters.stream().map(LanHost::address).collect(Collectors.joining(",")));
+        Function<LanHost, String> withFiles = voter -> voterFlags(voter, "https") + " --certs-dir " + certificates;
+        voters.forEach(voter -> start(voter, withFiles.apply(voter)));
+        String asRoot = " --directory " + passwords + " --endpoints https://" + n1.address() + ":2379 --certs-dir " + certificates;
+        n1.await("has users", () -> !n1.rollcall(("auth init" + asRoot).split(" ")).isEmpty());
+        n1.rollcall(("auth grant-service web" + asRoot).split(" "));
+        String sidecar = "--join " + urls("https") + " --certs-dir " + certificates
+                + " --agent-user web --agent-password-file " + passwords + "/web.password" + SERVICE;
+        sidecars.forEach(app -> start(app, sidecar));
+        move(withFiles, sidecar);
+        assertSecure();
+    }
+
+    private String voterFlags(LanHost voter, String scheme) {
+        return "--name " + voter.name() + " --data-dir data --listen-client-urls " + scheme + "://0.0.0.0:2379 --initial-cluster "
+                + voters.stream().map(each -> each.name() + "=" + scheme + "://" + each.address() + ":2380").collect(Collectors.joining(","));
+    }
+
+    private String urls(String scheme) {
+        return voters.stream().map(each -> scheme + "://" + each.address() + ":2379").collect(Collectors.joining(","));
+    }
+
+    private static LanHost start(LanHost host, String flags) {
+        return host.start(flags.split(" "));
+    }
+
+    /** Restarts each agent in turn, while the programs on another host look up. */
+    private void move(Function<LanHost, String> voterFlags, String sidecarFlags) throws Exception {
+        sidecars.forEach(app -> app.await("lists both", () -> app.addresses("web").size() == 2));
+        Stream.concat(voters.stream(), sidecars.stream()).forEach(host -> host.setJar(AgentProcess.currentJar()));
+        restartVoters(voterFlags);
+        restartSidecars(app -> sidecarFlags);
+        restartVoters(voter -> voterFlags.apply(voter) + " --init");
+        LanHost n1 = voters.get(0);
+        n1.await("has enrolled all voters", () -> n1.identities().size() == 3);
+        String invitation = n1.invite("--services", "web", "--uses", "2");
+        restartSidecars(app -> "--join " + invitation + SERVICE);
+        restartVoters(voter -> "--init --data-dir data");
+    }
+
+    private void restartVoters(Function<LanHost, String> flags) {
+        SteadyCalls calls = lookups(sidecars.get(0));
+        try (calls) {
+            for (LanHost voter : voters) {
+                start(voter, flags.apply(voter));
+                voter.await("is ready", () -> Stream.of("http", "https")
+                        .anyMatch(scheme -> isReady(voter, scheme)));
+                sidecars.forEach(app -> app.await("reads the store", () -> !app.readStore().isEmpty()));
+            }
+        }
+    }
+
+    private static boolean isReady(LanHost voter, String scheme) {
+        return assertDoesNotThrow(() -> voter.status(scheme + "://127.0.0.1:2379/readyz", "-k")) == 200;
+    }
+
+    private void restartSidecars(Function<LanHost, String> flags) {
+        for (int i = 0; i < 2; i++) {
+            LanHost app = sidecars.get(i);
+            SteadyCalls calls = lookups(sidecars.get(1 - i));
+            try (calls) {
+                start(app, flags.apply(app)).awaitReady();
+                app.await("lists both", () -> app.addresses("web").size() == 2);
+            }
+        }
+    }
+
+    private static SteadyCalls lookups(LanHost app) {
+        return new SteadyCalls(() -> {
+            if (!app.addresses("web").contains(app.address())) {
+                throw new IOException(app.name() + " does not list its instance");
+            }
+            return true;
+        });
+    }
+
+    private void assertSecure() throws Exception {
+        LanHost n1 = voters.get(0);
+        for (LanHost app : sidecars) {
+            app.await("has only its rights", () -> app.register("web") == 200 && app.register("db") == 403);
+            assertEquals(401, app.status("https://" + n1.address() + ":2379/v1/services", "-k"));
+            assertNotEquals(200, app.status("http://" + n1.address() + ":2379/v1/services"));
+            assertEquals(0, app.status("http://" + n1.address() + ":2380/version"));
+        }
+        n1.await("has TLS between the members", () -> !n1.post("/v3/cluster/member/list", "{}").contains("http://"));
+        assertEquals(5, lan.operator("alice", n1).identities().size());
+    }
+}
