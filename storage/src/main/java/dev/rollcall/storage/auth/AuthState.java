@@ -1,8 +1,5 @@
 package dev.rollcall.storage.auth;
 
-import java.util.HashMap;
-import java.util.Map;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.AccessToken;
@@ -20,7 +17,9 @@ import dev.rollcall.storage.row.AuthRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.SortedMap;
 import java.util.TreeMap;

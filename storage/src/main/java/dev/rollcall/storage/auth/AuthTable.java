@@ -1,12 +1,11 @@
 package dev.rollcall.storage.auth;
 
-import java.util.Objects;
-
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.AuditRecord;
 import dev.rollcall.storage.row.AuthRow;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The replicated auth store. Any thread may read {@link #state}, whose checks all see the same revision; only the apply

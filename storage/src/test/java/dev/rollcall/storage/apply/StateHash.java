@@ -23,7 +23,9 @@ public final class StateHash {
                         state.auth().state().enabled(),
                         state.auth().state().revision(),
                         state.auth().state().users().hashCode(),
-                        state.auth().state().roles().hashCode(), state.auth().state().trust().hashCode(), state.auth().audit().records().hashCode())
+                        state.auth().state().roles().hashCode(),
+                        state.auth().state().trust().hashCode(),
+                        state.auth().audit().records().hashCode())
                 .toString()
                 .hashCode();
     }

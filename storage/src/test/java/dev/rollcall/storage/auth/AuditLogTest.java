@@ -1,20 +1,22 @@
 package dev.rollcall.storage.auth;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.rollcall.storage.api.AuditRecord;
 import dev.rollcall.storage.row.AuthRow;
 import java.util.HashMap;
-import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 class AuditLogTest {
     private final AuditLog log = new AuditLog();
     private final Map<String, AuthRow> stored = new HashMap<>();
 
     private void append(String subject, boolean routine) {
-        for (AuthRow row : log.append(AuditRecord.newBuilder().setSubject(subject).setRoutine(routine))) {
+        for (AuthRow row :
+                log.append(AuditRecord.newBuilder().setSubject(subject).setRoutine(routine))) {
             stored.compute(row.name(), (name, old) -> row.data() == null ? null : row);
         }
     }

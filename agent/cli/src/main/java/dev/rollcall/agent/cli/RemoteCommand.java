@@ -1,7 +1,5 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.storage.api.HolderKind;
-
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.transport.call.Backend;
@@ -12,6 +10,7 @@ import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.storage.api.DescribeRequest;
 import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.HolderKind;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -79,20 +78,22 @@ public abstract class RemoteCommand extends BaseCommand {
     }
 
     /** Saves the current voters and authorities, if this command uses a login. */
-final void refreshLogin() {
-    SavedIdentity saved = identity();
-    if (saved != null && saved.identity().enrollment().getKind() == HolderKind.OPERATOR) {
-        saved.refresh();
+    final void refreshLogin() {
+        SavedIdentity saved = identity();
+        if (saved != null && saved.identity().enrollment().getKind() == HolderKind.OPERATOR) {
+            saved.refresh();
+        }
     }
-}
 
-/** Makes further calls go to other voters than the one with these client URLs. */
-final synchronized void avoid(List<String> urls) {
-    SavedIdentity saved = identity();
-    identity = saved == null ? null : saved.without(urls.stream().map(StoreEndpoint::parse).toList());
-}
+    /** Makes further calls go to other voters than the one with these client URLs. */
+    final synchronized void avoid(List<String> urls) {
+        SavedIdentity saved = identity();
+        identity = saved == null
+                ? null
+                : saved.without(urls.stream().map(StoreEndpoint::parse).toList());
+    }
 
-/** The user of a command that was given none; null for none. */
+    /** The user of a command that was given none; null for none. */
     CredentialOptions.@Nullable Login defaultLogin() {
         return null;
     }

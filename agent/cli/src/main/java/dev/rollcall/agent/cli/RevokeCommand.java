@@ -100,7 +100,7 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
                 .build();
         repeat(() -> send(EtcdMethod.REVOKE, request, RevokeResponse.parser()), voter ? ATTEMPTS : 1);
         refreshLogin();
-int instances = IdentityRows.isHost(holder) ? endInstances(holder) : 0;
+        int instances = IdentityRows.isHost(holder) ? endInstances(holder) : 0;
         List<String> lines = new ArrayList<>(List.of(qualified(holder).replace(':', ' ') + " is revoked"
                 + (instances == 0
                         ? ""
@@ -149,7 +149,7 @@ int instances = IdentityRows.isHost(holder) ? endInstances(holder) : 0;
                 if (member.getName().equals(name)) {
                     var request = MemberRemoveRequest.newBuilder().setID(member.getID());
                     calls.call(EtcdMethod.MEMBER_REMOVE, request.build(), MemberRemoveResponse.parser());
-avoid(member.getClientURLsList());
+                    avoid(member.getClientURLsList());
                 }
             }
         } catch (CommandException e) {

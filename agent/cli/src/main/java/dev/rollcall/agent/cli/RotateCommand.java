@@ -5,7 +5,6 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.DescribeRequest;
 import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.Enrollment;
-import dev.rollcall.storage.api.HolderKind;
 import dev.rollcall.storage.api.RotateRequest;
 import dev.rollcall.storage.api.RotateResponse;
 import dev.rollcall.storage.api.pacing.Crowd;

@@ -119,12 +119,14 @@ record SavedIdentity(OwnIdentity identity, List<StoreEndpoint> endpoints) {
     }
 
     /** Returns this identity without some endpoints, unless it has no others. */
-SavedIdentity without(List<StoreEndpoint> gone) {
-    List<StoreEndpoint> rest = endpoints.stream().filter(each -> gone.stream().noneMatch(each::isSameAs)).toList();
-    return rest.isEmpty() ? this : new SavedIdentity(identity, rest);
-}
+    SavedIdentity without(List<StoreEndpoint> gone) {
+        List<StoreEndpoint> rest = endpoints.stream()
+                .filter(each -> gone.stream().noneMatch(each::isSameAs))
+                .toList();
+        return rest.isEmpty() ? this : new SavedIdentity(identity, rest);
+    }
 
-/** Whether the identity has the role root, unless that has been taken from it. */
+    /** Whether the identity has the role root, unless that has been taken from it. */
     boolean isOperator() {
         return identity.enrollment().getKind() != HolderKind.HOST;
     }

@@ -1,7 +1,5 @@
 package dev.rollcall.agent.server.identity;
 
-import java.util.Objects;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.rollcall.agent.server.config.AgentConfig;
@@ -38,6 +36,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -227,9 +226,8 @@ public final class Renewals {
     }
 
     private RenewRequest request() {
-        RenewRequest.Builder request =
-                identity.renewal().setContinued(recorded).addAllHosts(hosts);
-request.setReissue(request.getReissue() || !hosts.equals(certifiedHosts));
+        RenewRequest.Builder request = identity.renewal().setContinued(recorded).addAllHosts(hosts);
+        request.setReissue(request.getReissue() || !hosts.equals(certifiedHosts));
         TlsCredentials port = config.tls().clients();
         request.getHoldingBuilder().setRun(run).setOutsideKey(port == null ? "" : port.outsideKey());
         return request.build();
@@ -334,17 +332,18 @@ request.setReissue(request.getReissue() || !hosts.equals(certifiedHosts));
         if (!refusal.isEmpty() && !refusal.equals(reported)) {
             log.error(
                     "the key of {} does not count in its cluster: {}",
-                    config.identity().name(), refusal);
-if (TrustErrors.isRevoked(failure)) {
-    var unused = vertx.executeBlocking(this::withdraw, false);
-}
-}
+                    config.identity().name(),
+                    refusal);
+            if (TrustErrors.isRevoked(failure)) {
+                var unused = vertx.executeBlocking(this::withdraw, false);
+            }
+        }
         reported = failure == null || !refusal.isEmpty() ? refusal : reported;
     }
 
-private boolean withdraw() throws IOException {
-identity.withdraw();
-config.tls().all().forEach(TlsCredentials::refresh);
-return true;
-}
+    private boolean withdraw() throws IOException {
+        identity.withdraw();
+        config.tls().all().forEach(TlsCredentials::refresh);
+        return true;
+    }
 }

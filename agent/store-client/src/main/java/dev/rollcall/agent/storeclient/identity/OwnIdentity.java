@@ -144,15 +144,18 @@ public final class OwnIdentity {
 
     /** Returns a request that describes the certificate and the roster of this identity. */
     public RenewRequest.Builder renewal() {
-        return RenewRequest.newBuilder().setHolding(enrollment().getHolding()).setVersion(roster().getVersion()).setReissue(current.saved().getChain().isEmpty());
+        return RenewRequest.newBuilder()
+                .setHolding(enrollment().getHolding())
+                .setVersion(roster().getVersion())
+                .setReissue(current.saved().getChain().isEmpty());
     }
 
     /** Stops presenting the certificate, so that the clients of a revoked agent go to another. The files stay. */
-public synchronized void withdraw() throws IOException {
-    current = of(key(), current.saved().toBuilder().clearChain().build());
-}
+    public synchronized void withdraw() throws IOException {
+        current = of(key(), current.saved().toBuilder().clearChain().build());
+    }
 
-/** Makes the key durable. That precedes its enrollment, so that an interrupted one can be completed. */
+    /** Makes the key durable. That precedes its enrollment, so that an interrupted one can be completed. */
     public synchronized void saveKey() throws IOException {
         if (!Files.exists(directory.resolve(KEY))) {
             PrivateFiles.createParents(directory.resolve(KEY));

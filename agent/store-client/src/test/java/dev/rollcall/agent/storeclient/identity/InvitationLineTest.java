@@ -1,14 +1,15 @@
 package dev.rollcall.agent.storeclient.identity;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.InvitationText;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 class InvitationLineTest {
     private static final int RUNS = 500;
@@ -91,12 +92,14 @@ class InvitationLineTest {
         assertFalse(InvitationLine.isOne("rc1.example.com:2379"));
         assertEquals(
                 "the invitation is of a later version: upgrade this program",
-                assertThrows(IllegalArgumentException.class, () -> InvitationLine.parse("rc2.AAAA")).getMessage());
+                assertThrows(IllegalArgumentException.class, () -> InvitationLine.parse("rc2.AAAA"))
+                        .getMessage());
     }
 
     private static void assertDamaged(String line) {
         assertEquals(
                 "the invitation is cut off or mistyped: copy its whole line again",
-                assertThrows(IllegalArgumentException.class, () -> InvitationLine.parse(line), line).getMessage());
+                assertThrows(IllegalArgumentException.class, () -> InvitationLine.parse(line), line)
+                        .getMessage());
     }
 }

@@ -31,9 +31,11 @@ final class Audit {
         world.timeline.after(world.random.nextLong(2 * SECOND), this::repeat);
     }
 
-    static RangeResponse allKeys(ReplicatedState state) { return state.kv().range(ALL_KEYS, ResponseSizeCheck.UNBOUNDED).body().build(); }
+    static RangeResponse allKeys(ReplicatedState state) {
+        return state.kv().range(ALL_KEYS, ResponseSizeCheck.UNBOUNDED).body().build();
+    }
 
-void checkState(SimMember member) {
+    void checkState(SimMember member) {
         ReplicatedState state = member.state;
         CommittedHistory.Position position = world.history.at(state.applied());
         RangeResponse keys = allKeys(state);
@@ -48,7 +50,7 @@ void checkState(SimMember member) {
                 () -> "(23) at entry " + state.applied() + ", " + member.host + " has " + found + " "
                         + Journal.text(keys) + " instead of " + position + " " + Journal.text(expected));
         world.enrolled.checkKeys(member, keys);
-int hash = StateHash.of(state);
+        int hash = StateHash.of(state);
         Integer other = hashes.put(state.applied(), hash);
         world.journal.countIf(other != null, Seen.COMPARED_STATES);
         world.journal.check(

@@ -1,9 +1,5 @@
 package dev.rollcall.agent.store.sim;
 
-import io.vertx.core.AsyncResult;
-import dev.rollcall.storage.auth.AuthState;
-import io.vertx.core.Handler;
-
 import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 
 import com.google.protobuf.Message;
@@ -14,7 +10,10 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.PartsReceiver;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.apply.Command;
+import dev.rollcall.storage.auth.AuthState;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -53,7 +52,9 @@ final class Calls {
             }
         });
         CallContext context = new CallContext(
-                        new Caller(Caller.Kind.CLIENT, client, null, world.secure ? AuthState.ROOT : null), world.oneIn(4), timeoutMs)
+                        new Caller(Caller.Kind.CLIENT, client, null, world.secure ? AuthState.ROOT : null),
+                        world.oneIn(4),
+                        timeoutMs)
                 .withReceiver(new PartsReceiver());
         call.member.runtime.anyLoop().execute(() -> {
             entering.push(call);
@@ -70,25 +71,29 @@ final class Calls {
     }
 
     /**
- * Sends a call of a cluster with an authority to any member. Its response is not journalled, because it can have random keys.
- *
- * @param next gets the result, or a failure if the caller has lost patience
- */
-void send(Caller caller, EtcdMethod method, Message request, Handler<AsyncResult<byte[]>> next) {
-    SimMember member = world.anyOf(world.hosts).member;
-    Promise<byte[]> ended = Promise.promise();
-    ended.future().onComplete(result -> {
-        String outcome = result.succeeded() ? "OK" : String.valueOf(result.cause().getMessage());
-        world.journal.minor(caller, outcome.hashCode(), () -> method.method() + " at " + member.host + " returns " + outcome);
-        world.timeline.after(world.random.nextInt(200), () -> next.handle(result));
-    });
-    world.timeline.after(world.random.nextLong(SECOND / 2, 2 * SECOND), () -> ended.tryFail("nothing"));
-    member.runtime.anyLoop().execute(() -> member.backend
-            .unary(method, request.toByteArray(), new CallContext(caller, false, SimMember.TIMEOUT_MS))
-            .onComplete(ended::tryComplete, ended::tryFail));
-}
+     * Sends a call of a cluster with an authority to any member. Its response is not journalled, because it can have random keys.
+     *
+     * @param next gets the result, or a failure if the caller has lost patience
+     */
+    void send(Caller caller, EtcdMethod method, Message request, Handler<AsyncResult<byte[]>> next) {
+        SimMember member = world.anyOf(world.hosts).member;
+        Promise<byte[]> ended = Promise.promise();
+        ended.future().onComplete(result -> {
+            String outcome =
+                    result.succeeded() ? "OK" : String.valueOf(result.cause().getMessage());
+            world.journal.minor(
+                    caller, outcome.hashCode(), () -> method.method() + " at " + member.host + " returns " + outcome);
+            world.timeline.after(world.random.nextInt(200), () -> next.handle(result));
+        });
+        world.timeline.after(world.random.nextLong(SECOND / 2, 2 * SECOND), () -> ended.tryFail("nothing"));
+        member.runtime
+                .anyLoop()
+                .execute(() -> member.backend
+                        .unary(method, request.toByteArray(), new CallContext(caller, false, SimMember.TIMEOUT_MS))
+                        .onComplete(ended::tryComplete, ended::tryFail));
+    }
 
-private void awaitEnd(Call call, long timeoutMs) {
+    private void awaitEnd(Call call, long timeoutMs) {
         if (!call.hasEnded() && !call.member.runtime.isKilled()) {
             long undisturbed = world.timeline.now() - Math.max(call.began, call.member.runtime.disturbedUntil());
             world.journal.check(

@@ -56,7 +56,9 @@ final class CommittedHistory {
                     () -> "(7) two entries are committed at " + entry.index());
             return;
         }
-        if (entry.kind() == EntryKind.NORMAL && world.secure) { world.enrolled.committed(Command.decode(entry.data())); } else if (entry.kind() == EntryKind.NORMAL) {
+        if (entry.kind() == EntryKind.NORMAL && world.secure) {
+            world.enrolled.committed(Command.decode(entry.data()));
+        } else if (entry.kind() == EntryKind.NORMAL) {
             apply(Command.decode(entry.data()), (int) entry.index());
         }
         positions.add(

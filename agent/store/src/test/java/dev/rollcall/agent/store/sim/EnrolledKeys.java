@@ -1,28 +1,28 @@
 package dev.rollcall.agent.store.sim;
 
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
-import java.util.stream.Collectors;
-import dev.rollcall.storage.apply.Command;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.EnrollCommand;
 import dev.rollcall.storage.api.Enrollment;
-import java.util.HashMap;
-import java.util.HashSet;
 import dev.rollcall.storage.api.HolderKind;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.storage.api.Invitation;
 import dev.rollcall.storage.api.InviteCommand;
-import java.util.List;
-import java.util.Map;
+import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeResponse;
-import dev.rollcall.storage.apply.ReplicatedState;
 import dev.rollcall.storage.api.RevokeRequest;
+import dev.rollcall.storage.apply.Command;
+import dev.rollcall.storage.apply.ReplicatedState;
+import dev.rollcall.storage.auth.TrustState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import dev.rollcall.storage.auth.TrustState;
+import java.util.stream.Collectors;
 
-import dev.rollcall.storage.api.KeyValue;
 /** The model of a cluster with an authority: which keys count after each committed entry, and which writes must have no effect. */
 final class EnrolledKeys {
     private final Simulation world;
@@ -53,7 +53,8 @@ final class EnrolledKeys {
         try {
             switch (command.kind()) {
                 case INVITE -> {
-                    Invitation invitation = InviteCommand.parseFrom(command.body()).getInvitation();
+                    Invitation invitation =
+                            InviteCommand.parseFrom(command.body()).getInvitation();
                     unused.put(invitation.getId(), invitation);
                 }
                 case ENROLL -> enroll(EnrollCommand.parseFrom(command.body()).getEnrollment());
@@ -118,8 +119,11 @@ final class EnrolledKeys {
                     .collect(Collectors.toMap(Enrollment::getName, Enrollment::getFingerprint));
             world.journal.check(
                     found.equals(keyByName) && trust.revocations().keySet().equals(ended),
-                    () -> "(32) " + host + " has the hosts " + found + " instead of " + keyByName + ", or other revocations");
-            Set<ByteString> keys = Audit.allKeys(state).getKvsList().stream().map(KeyValue::getKey).collect(Collectors.toSet());
+                    () -> "(32) " + host + " has the hosts " + found + " instead of " + keyByName
+                            + ", or other revocations");
+            Set<ByteString> keys = Audit.allKeys(state).getKvsList().stream()
+                    .map(KeyValue::getKey)
+                    .collect(Collectors.toSet());
             world.journal.check(keys.containsAll(acknowledged), () -> "(29) " + host + " has lost a write of a host");
             hosts.forEach(each -> each.checkAtRest(trust));
         }

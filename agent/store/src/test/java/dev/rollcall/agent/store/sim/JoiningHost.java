@@ -1,22 +1,23 @@
 package dev.rollcall.agent.store.sim;
 
+import static dev.rollcall.agent.store.sim.Simulation.SECOND;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
 import dev.rollcall.storage.api.EtcdException;
-import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.GrpcStatus;
-import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.storage.api.InvitationText;
-import org.jspecify.annotations.Nullable;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RenewRequest;
 import dev.rollcall.storage.api.TrustErrors;
 import dev.rollcall.storage.auth.TrustState;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import org.jspecify.annotations.Nullable;
 
-import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 /** A host that enrolls a key, renews its certificate and writes. Like a thief, it goes on for a while after its revocation. */
 final class JoiningHost {
     private static final int WRITES_AFTER_REFUSAL = 20;
@@ -55,9 +56,11 @@ final class JoiningHost {
                 save(result.result());
                 write();
                 renew();
-            } else if (result.cause() instanceof EtcdException error && error.code() == GrpcStatus.FAILED_PRECONDITION) {
+            } else if (result.cause() instanceof EtcdException error
+                    && error.code() == GrpcStatus.FAILED_PRECONDITION) {
                 world.journal.count(Seen.HOSTS_REFUSED);
-                world.journal.check(!world.enrolled.counts(fingerprint), () -> "(32) the enrolled " + caller + " is refused");
+                world.journal.check(
+                        !world.enrolled.counts(fingerprint), () -> "(32) the enrolled " + caller + " is refused");
             } else if (!TrustErrors.isRevoked(result.cause())) {
                 later(SECOND / 4, this::join);
             }
@@ -89,7 +92,10 @@ final class JoiningHost {
     /** Writes without waiting, so that some are on their way at a revocation. */
     private void write() {
         ByteString key = ByteString.copyFromUtf8("rollcall/instances/web/" + number + "-" + ++writes);
-        PutRequest put = PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(fingerprint)).build();
+        PutRequest put = PutRequest.newBuilder()
+                .setKey(key)
+                .setValue(ByteString.copyFromUtf8(fingerprint))
+                .build();
         world.calls.send(caller, EtcdMethod.PUT, put, result -> {
             if (result.succeeded()) {
                 world.enrolled.acknowledged(key);
@@ -118,7 +124,8 @@ final class JoiningHost {
         world.journal.check(
                 !world.enrolled.counts(fingerprint)
                         || (lastWrite > Simulation.RECOVERED
-                                && saved.getEnrollment().getHolding().getAuthority() == trust.current().getNumber()),
+                                && saved.getEnrollment().getHolding().getAuthority()
+                                        == trust.current().getNumber()),
                 () -> "(33) after the faults, " + caller + " cannot write, or has a certificate of an old authority");
     }
 }

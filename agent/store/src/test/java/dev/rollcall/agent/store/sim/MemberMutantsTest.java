@@ -28,7 +28,9 @@ class MemberMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void isDetected(Mutant mutant, @TempDir Path directory) throws Exception {
-        long seed = mutant.name().startsWith("host-") ? -mutant.firstDetection(directory, SeedRun.OfHosts.class) : mutant.firstDetection(directory, SeedRun.class);
+        long seed = mutant.name().startsWith("host-")
+                ? -mutant.firstDetection(directory, SeedRun.OfHosts.class)
+                : mutant.firstDetection(directory, SeedRun.class);
 
         assertDoesNotThrow(() -> new Simulation(seed).run(), "the unmodified code must pass the same seed");
     }

@@ -27,7 +27,7 @@ class MemberSimulatorTest {
     void pinnedSeeds() {
         LongStream.rangeClosed(1, 30).forEach(this::run);
         LongStream.rangeClosed(1, 8).forEach(seed -> run(-seed));
-run(7_002_245); // a read waits behind a round of ReadIndex that gets no response
+        run(7_002_245); // a read waits behind a round of ReadIndex that gets no response
 
         assertEquals(
                 List.of(),
@@ -45,7 +45,7 @@ run(7_002_245); // a read waits behind a round of ReadIndex that gets no respons
         assertEquals(first.hash(), again.hash());
         assertEquals(first.excerpt(1_000), again.excerpt(1_000));
         assertNotEquals(first.hash(), run(6).hash());
-assertEquals(run(-5).hash(), run(-5).hash());
+        assertEquals(run(-5).hash(), run(-5).hash());
     }
 
     @Test

@@ -9,8 +9,11 @@ public final class SeedRun implements LongConsumer {
         new Simulation(seed).run();
     }
 
-/** Runs a cluster with an authority. */
-public static final class OfHosts implements LongConsumer {
-@Override public void accept(long seed) { new Simulation(-seed).run(); }
-}
+    /** Runs a cluster with an authority. */
+    public static final class OfHosts implements LongConsumer {
+        @Override
+        public void accept(long seed) {
+            new Simulation(-seed).run();
+        }
+    }
 }

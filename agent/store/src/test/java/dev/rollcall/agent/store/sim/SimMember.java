@@ -101,7 +101,7 @@ final class SimMember {
             throw world.journal.fail(host + " has stopped, because " + where + " failed: " + cause, cause);
         };
         // The size of a signature varies, and must not decide anything.
-boolean small = world.oneIn(3) && !world.secure;
+        boolean small = world.oneIn(3) && !world.secure;
         SimNetwork.Port peers = world.network.new Port(host.id);
         MemberInfo info = new Info();
         responseMemory = new ResponseMemory(small ? 300 : 1 << 20, 0);
@@ -242,9 +242,12 @@ boolean small = world.oneIn(3) && !world.secure;
             return applyLoop.applied();
         }
 
-        @Override public boolean keepsAudit() { return state.auth().state().trust().hasAuthority(); }
+        @Override
+        public boolean keepsAudit() {
+            return state.auth().state().trust().hasAuthority();
+        }
 
-@Override
+        @Override
         public long dbSizeQuotaBytes() {
             return 0;
         }
@@ -254,6 +257,4 @@ boolean small = world.oneIn(3) && !world.secure;
             return world.timeline.now() < host.fullUntil;
         }
     }
-
-
 }

@@ -37,8 +37,8 @@ final class Simulation {
     final Linearizability linearizability = new Linearizability(history, journal);
     final LeaseChecks leases = new LeaseChecks(this);
     final Audit audit = new Audit(this);
- final EnrolledKeys enrolled = new EnrolledKeys(this);
- final boolean secure;
+    final EnrolledKeys enrolled = new EnrolledKeys(this);
+    final boolean secure;
     final SplittableRandom random;
     final List<MemberRow> founders;
     final boolean drifts;
@@ -48,13 +48,17 @@ final class Simulation {
 
     Simulation(long seed) {
         this.seed = seed;
- this.secure = seed < 0;
+        this.secure = seed < 0;
         this.random = new SplittableRandom(seed);
         this.drifts = oneIn(2);
         this.heartbeatTicks = oneIn(2) ? 10 : 3;
         this.founders = LongStream.rangeClosed(1, anyOf(List.of(1, 2, 3, 3, 3, 3, 3, 5)))
-                .mapToObj(id ->
-                        new MemberRow(id, "n" + id, MemberRole.VOTER, List.of("http://n" + id + ":2380"), secure ? List.of("https://n" + id + ":2379") : List.of()))
+                .mapToObj(id -> new MemberRow(
+                        id,
+                        "n" + id,
+                        MemberRole.VOTER,
+                        List.of("http://n" + id + ":2380"),
+                        secure ? List.of("https://n" + id + ":2379") : List.of()))
                 .toList();
     }
 
@@ -77,18 +81,22 @@ final class Simulation {
         new Operator(this).start();
         new Faults(this).runUntil(FAULTS_END);
         audit.repeat();
-if (secure) { playHosts(); } else { playClients(); }
-calls.checkAllEnded();
-audit.checkAtRest();
-}
+        if (secure) {
+            playHosts();
+        } else {
+            playClients();
+        }
+        calls.checkAllEnded();
+        audit.checkAtRest();
+    }
 
-private void playHosts() {
-new HostOperator(this).found();
-runUntil(LEASES_END + SECOND);
-enrolled.checkAtRest();
-}
+    private void playHosts() {
+        new HostOperator(this).found();
+        runUntil(LEASES_END + SECOND);
+        enrolled.checkAtRest();
+    }
 
-private void playClients() {
+    private void playClients() {
         int maxPause = anyOf(List.of(10_000, 40_000, 40_000, 100_000, 100_000, 400_000));
         for (int number = 2 + random.nextInt(8); number > 0; number--) {
             new KeyClient(this, "keys-" + number, maxPause).next();
@@ -101,9 +109,9 @@ private void playClients() {
         runUntil(LEASES_END);
         watchers.forEach(WatchClient::checkAndClose);
         runUntil(LEASES_END + SECOND);
-}
+    }
 
-private void runUntil(long end) {
+    private void runUntil(long end) {
         while (timeline.now() < end) {
             timeline.runUntil(timeline.now() + 10_000);
             journal.throwViolation();

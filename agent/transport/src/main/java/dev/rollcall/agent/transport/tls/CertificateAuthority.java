@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.DEROctetString;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -173,8 +174,10 @@ public final class CertificateAuthority {
     }
 
     private static GeneralName alternativeName(String host) {
-        boolean address = NetUtil.createByteArrayFromIpAddressString(host) != null;
-        return new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, host);
+        byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+        return address == null
+                ? new GeneralName(GeneralName.dNSName, host)
+                : new GeneralName(GeneralName.iPAddress, new DEROctetString(address));
     }
 
     private static X500Name subject(@Nullable String commonName) {

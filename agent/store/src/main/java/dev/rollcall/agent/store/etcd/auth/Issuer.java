@@ -38,6 +38,9 @@ final class Issuer {
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,252}");
     private static final int HOSTS_MAX = 64;
 
+    /** Source: RFC 5280, ub-common-name. */
+    private static final int COMMON_NAME_MAX = 64;
+
     private Issuer() {}
 
     /** Returns the life of certificates that a request names, or the given one if it names none. */
@@ -113,8 +116,11 @@ final class Issuer {
                 .distinct()
                 .toList();
         var use = serves ? CertificateAuthority.Use.PEER : CertificateAuthority.Use.CLIENT;
+        // The name is only for people who read the certificate.
+        String name = holder.getUsers(0)
+                .substring(0, Math.min(COMMON_NAME_MAX, holder.getUsers(0).length()));
         StringBuilder chain = new StringBuilder(
-                signer(current).certify(publicKey(holder.getPublicKey()), holder.getUsers(0), use, hosts, validity));
+                signer(current).certify(publicKey(holder.getPublicKey()), name, use, hosts, validity));
         for (AuthorityRecord each : trust.authorities().descendingMap().values()) {
             chain.append(
                     each.getNumber() == trust.authorities().firstKey() ? each.getCertificate() : each.getSuccession());

@@ -1,12 +1,13 @@
 package dev.rollcall.agent.store.etcd.auth;
 
-import java.util.concurrent.atomic.AtomicLong;
-import dev.rollcall.storage.api.EtcdException;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.storage.api.EtcdException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
 
 class GuessesTest {
     private final AtomicLong nanos = new AtomicLong();

@@ -1,25 +1,26 @@
 package dev.rollcall.agent.testing.releases;
 
-import dev.rollcall.agent.testing.it.AgentProcess;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeEach;
-import java.util.stream.Collectors;
-import java.util.function.Function;
-import java.io.IOException;
-import java.util.List;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.trust.Lan;
 import dev.rollcall.agent.testing.it.trust.LanHost;
 import dev.rollcall.agent.testing.it.trust.OnLan;
 import dev.rollcall.agent.testing.it.trust.SteadyCalls;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Moves running clusters of the last release to an authority of their own, as {@code docs/operate/secure-cluster.md} says. */
 class OwnAuthorityIT extends OnLan {
-    private static final String SERVICE = " --data-dir data --service web --service-port 8080";
+    private static final String SERVICE = " --data-dir data --service web --service-port 8080 --check " + Lan.CHECK;
 
     private final List<LanHost> voters = new ArrayList<>();
     private final List<LanHost> sidecars = new ArrayList<>();
@@ -49,12 +50,20 @@ class OwnAuthorityIT extends OnLan {
         LanHost n1 = voters.get(0);
         String certificates = n1.home().resolve("certs").toString();
         String passwords = n1.home().resolve("passwords").toString();
-        n1.rollcall("certs", "init", "--directory", certificates, "--hosts",
+        n1.rollcall(
+                "certs",
+                "init",
+                "--directory",
+                certificates,
+                "--hosts",
                 "127.0.0.1," + voters.stream().map(LanHost::address).collect(Collectors.joining(",")));
         Function<LanHost, String> withFiles = voter -> voterFlags(voter, "https") + " --certs-dir " + certificates;
         voters.forEach(voter -> start(voter, withFiles.apply(voter)));
-        String asRoot = " --directory " + passwords + " --endpoints https://" + n1.address() + ":2379 --certs-dir " + certificates;
-        n1.await("has users", () -> !n1.rollcall(("auth init" + asRoot).split(" ")).isEmpty());
+        String asRoot = " --directory " + passwords + " --endpoints https://" + n1.address() + ":2379 --certs-dir "
+                + certificates;
+        n1.await(
+                "has users",
+                () -> !n1.rollcall(("auth init" + asRoot).split(" ")).isEmpty());
         n1.rollcall(("auth grant-service web" + asRoot).split(" "));
         String sidecar = "--join " + urls("https") + " --certs-dir " + certificates
                 + " --agent-user web --agent-password-file " + passwords + "/web.password" + SERVICE;
@@ -64,12 +73,17 @@ class OwnAuthorityIT extends OnLan {
     }
 
     private String voterFlags(LanHost voter, String scheme) {
-        return "--name " + voter.name() + " --data-dir data --listen-client-urls " + scheme + "://0.0.0.0:2379 --initial-cluster "
-                + voters.stream().map(each -> each.name() + "=" + scheme + "://" + each.address() + ":2380").collect(Collectors.joining(","));
+        return "--name " + voter.name() + " --data-dir data --listen-client-urls " + scheme
+                + "://0.0.0.0:2379 --initial-cluster "
+                + voters.stream()
+                        .map(each -> each.name() + "=" + scheme + "://" + each.address() + ":2380")
+                        .collect(Collectors.joining(","));
     }
 
     private String urls(String scheme) {
-        return voters.stream().map(each -> scheme + "://" + each.address() + ":2379").collect(Collectors.joining(","));
+        return voters.stream()
+                .map(each -> scheme + "://" + each.address() + ":2379")
+                .collect(Collectors.joining(","));
     }
 
     private static LanHost start(LanHost host, String flags) {
@@ -78,7 +92,8 @@ class OwnAuthorityIT extends OnLan {
 
     /** Restarts each agent in turn, while the programs on another host look up. */
     private void move(Function<LanHost, String> voterFlags, String sidecarFlags) throws Exception {
-        sidecars.forEach(app -> app.await("lists both", () -> app.addresses("web").size() == 2));
+        sidecars.forEach(
+                app -> app.await("lists both", () -> app.addresses("web").size() == 2));
         Stream.concat(voters.stream(), sidecars.stream()).forEach(host -> host.setJar(AgentProcess.currentJar()));
         restartVoters(voterFlags);
         restartSidecars(app -> sidecarFlags);
@@ -95,9 +110,9 @@ class OwnAuthorityIT extends OnLan {
         try (calls) {
             for (LanHost voter : voters) {
                 start(voter, flags.apply(voter));
-                voter.await("is ready", () -> Stream.of("http", "https")
-                        .anyMatch(scheme -> isReady(voter, scheme)));
-                sidecars.forEach(app -> app.await("reads the store", () -> !app.readStore().isEmpty()));
+                voter.await("is ready", () -> Stream.of("http", "https").anyMatch(scheme -> isReady(voter, scheme)));
+                sidecars.forEach(app ->
+                        app.await("reads the store", () -> !app.readStore().isEmpty()));
             }
         }
     }
@@ -134,7 +149,9 @@ class OwnAuthorityIT extends OnLan {
             assertNotEquals(200, app.status("http://" + n1.address() + ":2379/v1/services"));
             assertEquals(0, app.status("http://" + n1.address() + ":2380/version"));
         }
-        n1.await("has TLS between the members", () -> !n1.post("/v3/cluster/member/list", "{}").contains("http://"));
+        n1.await(
+                "has TLS between the members",
+                () -> !n1.post("/v3/cluster/member/list", "{}").contains("http://"));
         assertEquals(5, lan.operator("alice", n1).identities().size());
     }
 }

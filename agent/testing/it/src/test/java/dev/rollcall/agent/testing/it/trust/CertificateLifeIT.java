@@ -1,23 +1,24 @@
 package dev.rollcall.agent.testing.it.trust;
 
-import java.util.ArrayList;
-import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.List;
-import dev.rollcall.agent.storeclient.Program;
-import java.util.Set;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import java.security.cert.CertificateExpiredException;
-import java.security.cert.X509Certificate;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.storeclient.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /** Renewal, revocation and rotation in a cluster that {@code --init} has founded. Seconds stand for months. */
 class CertificateLifeIT extends OnLan {
@@ -30,13 +31,23 @@ class CertificateLifeIT extends OnLan {
         away.stop();
         LanHost pc = lan.operator("alice", n1);
         Files.writeString(pc.home().resolve("ca.crt"), pc.rollcall("certs", "ca"));
-        String token = pc.rollcall("token", "create", "gateway", "--lookups").lines().findFirst().orElseThrow();
-        Callable<String> elsewhere = () -> pc.run("curl", "-fsS", "--cacert", "ca.crt", "-H", "Authorization: Bearer " + token,
+        String token = pc.rollcall("token", "create", "gateway", "--lookups")
+                .lines()
+                .findFirst()
+                .orElseThrow();
+        Callable<String> elsewhere = () -> pc.run(
+                "curl",
+                "-fsS",
+                "--cacert",
+                "ca.crt",
+                "-H",
+                "Authorization: Bearer " + token,
                 "https://" + voters.get(1).address() + ":2379/v1/services");
 
         SteadyCalls local = new SteadyCalls(app::readStore);
         SteadyCalls remote = new SteadyCalls(elsewhere);
-        try (local; remote) {
+        try (local;
+                remote) {
             Instant end = app.certificate().getNotAfter().toInstant();
             app.await("outlives its certificate", () -> Instant.now().isAfter(end.plusSeconds(1)));
             app.certificate().checkValidity();
@@ -48,8 +59,9 @@ class CertificateLifeIT extends OnLan {
         // New connections need the new certificates.
         voters.forEach(voter -> voter.restart().awaitReady());
         away.restart().await("returns", () -> n1.addresses("web").equals(Set.of(app.address(), away.address())));
-        n1.await("has one authority for all", () -> pc.identities().values().stream()
-                .allMatch(identity -> identity.getInteger("authority") == 3));
+        n1.await(
+                "has one authority for all",
+                () -> pc.identities().values().stream().allMatch(identity -> identity.getInteger("authority") == 3));
     }
 
     @Test
@@ -67,7 +79,9 @@ class CertificateLifeIT extends OnLan {
             host.restart();
         }
         for (LanHost host : all) {
-            host.await("has renewed", () -> host.certificate().getNotAfter().toInstant().isAfter(later));
+            host.await(
+                    "has renewed",
+                    () -> host.certificate().getNotAfter().toInstant().isAfter(later));
         }
         app.awaitReady().readStore();
         assertEquals(Set.of("n1", "n2", "n3", "app"), pc.identities().keySet());
@@ -83,10 +97,14 @@ class CertificateLifeIT extends OnLan {
         X509Certificate unchanged = other.certificate();
 
         SteadyCalls calls = new SteadyCalls(other::readStore);
-        try (calls; Program stream = Program.start(stolen.line("sh", "-c",
-                "curl -skN -H 'Accept: text/event-stream' --cert \"$0\" --key \"$1\" \"$2\"; echo closed",
-                "" + stolen.identity("own.crt"), "" + stolen.identity("own.key"),
-                "https://" + voters.get(1).address() + ":2379/v1/services/web"))) {
+        try (calls;
+                Program stream = Program.start(stolen.line(
+                        "sh",
+                        "-c",
+                        "curl -skN -H 'Accept: text/event-stream' --cert \"$0\" --key \"$1\" \"$2\"; echo closed",
+                        "" + stolen.identity("own.crt"),
+                        "" + stolen.identity("own.key"),
+                        "https://" + voters.get(1).address() + ":2379/v1/services/web"))) {
             stream.await(stolen.address());
             assertHas("its instance has ended", pc.rollcall("revoke", "stolen"));
             stream.await("closed");
@@ -96,11 +114,28 @@ class CertificateLifeIT extends OnLan {
         assertThrows(IOException.class, stolen::readStore);
         assertEquals(unchanged, other.certificate());
 
-        assertEquals("voter n3 is revoked\nits disk has the key of the authority: run 'rollcall certs rotate'\n", pc.rollcall("revoke", "n3"));
-voters.get(2).await("is no longer taken for a voter", () -> pc.status("https://" + voters.get(2).address() + ":2379/version", "--cacert", "" + n1.identity("ca.crt")) == 0);
+        assertEquals(
+                "voter n3 is revoked\nits disk has the key of the authority: run 'rollcall certs rotate'\n",
+                pc.rollcall("revoke", "n3"));
+        voters.get(2)
+                .await(
+                        "is no longer taken for a voter",
+                        () -> pc.status(
+                                        "https://" + voters.get(2).address() + ":2379/version",
+                                        "--cacert",
+                                        "" + n1.identity("ca.crt"))
+                                == 0);
         assertFalse(n1.post("/v3/cluster/member/list", "{}").contains("n3"));
-        assertEquals(0, voters.get(2).status("https://" + n1.address() + ":2380/version", "-k",
-                "--cert", "" + voters.get(2).identity("own.crt"), "--key", "" + voters.get(2).identity("own.key")));
+        assertEquals(
+                0,
+                voters.get(2)
+                        .status(
+                                "https://" + n1.address() + ":2380/version",
+                                "-k",
+                                "--cert",
+                                "" + voters.get(2).identity("own.crt"),
+                                "--key",
+                                "" + voters.get(2).identity("own.key")));
         assertEquals(Set.of(other.address()), other.addresses("web"));
 
         pc.rollcall("drain", "web/other", "--reason", "upgrade");
@@ -113,9 +148,13 @@ voters.get(2).await("is no longer taken for a voter", () -> pc.status("https://"
         assertHas("revoked", pc.failure("audit"));
 
         List<String> audit = voters.get(1).list("audit", "records").stream()
-                .map(each -> Stream.of("user", "address", "action", "subject").map(each::getString).collect(Collectors.joining(" ")).replaceFirst(":\\d+ ", " "))
+                .map(each -> Stream.of("user", "address", "action", "subject")
+                        .map(each::getString)
+                        .collect(Collectors.joining(" "))
+                        .replaceFirst(":\\d+ ", " "))
                 .toList();
-        for (String change : List.of("key.revoke host:stolen", "key.revoke voter:n3", "user.grant host:other", "user.revoke host:other")) {
+        for (String change : List.of(
+                "key.revoke host:stolen", "key.revoke voter:n3", "user.grant host:other", "user.revoke host:other")) {
             assertTrue(audit.contains("alice " + pc.address() + " " + change), audit::toString);
         }
     }
@@ -167,7 +206,9 @@ voters.get(2).await("is no longer taken for a voter", () -> pc.status("https://"
         LanHost empty = lan.host("empty");
         assertHas("a restore has voided it", empty.refusal("--join", unused));
         LanHost spare = lan.host("spare");
-        assertHas("since the snapshot are lost", spare.rollcall("snapshot", "restore", "" + n1.home().resolve("saved.db")));
+        assertHas(
+                "since the snapshot are lost",
+                spare.rollcall("snapshot", "restore", "" + n1.home().resolve("saved.db")));
         spare.start("--init").awaitReady();
         assertEquals(Set.of("spare", "kept", "stolen"), spare.identities().keySet());
     }

@@ -1,41 +1,48 @@
 package dev.rollcall.agent.testing.it.trust;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import com.google.protobuf.ByteString;
-import java.nio.file.Files;
-import java.io.IOException;
+import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.storage.api.InvitationText;
 import io.vertx.core.json.JsonArray;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import dev.rollcall.agent.storeclient.Program;
-import java.security.PublicKey;
-import java.util.Set;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Test;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.ZipInputStream;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import org.junit.jupiter.api.Test;
 
 /** Hosts join a cluster that {@code --init} has founded. */
 class InvitationsIT extends OnLan {
     @Test
     void givesHostOnlyTheRightsOfItsInvitation() throws Exception {
         Program.assume("etcdctl");
-        LanHost n1 = lan.founder("n1", "--service", "api", "--service-port", "8080");
+        LanHost n1 = lan.founder("n1", "--service", "api", "--service-port", "8080", "--check", Lan.CHECK);
         LanHost root = lan.sidecar("root", n1, "web");
 
         root.await("looks up", () -> root.addresses("api").equals(Set.of(n1.address())));
         assertEquals(List.of(200, 403), List.of(root.register("web"), root.register("api")));
         assertEquals(List.of(403, 200), List.of(n1.register("web"), n1.register("api")));
         assertHas("rollcall/instances/web/", root.run("etcdctl", "get", "--prefix", "rollcall/instances/web/"));
-        assertHas("permission denied", root.attempt("etcdctl", "put", "key", "value").output());
-        assertHas("permission denied", n1.attempt("etcdctl", "put", "key", "value").output());
-        assertHas("permission denied", n1.attempt("etcdctl", "snapshot", "save", "copy").output());
+        assertHas(
+                "permission denied",
+                root.attempt("etcdctl", "put", "key", "value").output());
+        assertHas(
+                "permission denied",
+                n1.attempt("etcdctl", "put", "key", "value").output());
+        assertHas(
+                "permission denied",
+                n1.attempt("etcdctl", "snapshot", "save", "copy").output());
         root.failure("invite");
         root.failure("audit");
         assertEquals(401, root.status("https://" + n1.address() + ":2379/v1/services", "-k"));
@@ -52,23 +59,52 @@ class InvitationsIT extends OnLan {
         n1.rollcall("snapshot", "save", "saved.db");
         n1.rollcall("support-bundle", "bundle.zip");
         String snapshot = Files.readString(n1.home().resolve("saved.db"), StandardCharsets.ISO_8859_1);
-        Matcher key = Pattern.compile("-----BEGIN PRIVATE KEY-----\\s+(\\S+)[^-]+-----END PRIVATE KEY-----").matcher(snapshot);
+        Matcher key = Pattern.compile("-----BEGIN PRIVATE KEY-----\\s+(\\S+)[^-]+-----END PRIVATE KEY-----")
+                .matcher(snapshot);
         assertTrue(key.find());
-        String everyKey = n1.run("etcdctl", "--endpoints=https://127.0.0.1:2379", "--cacert=" + n1.identity("ca.crt"),
-                "--cert=" + asVoter[2], "--key=" + asVoter[4], "get", "--prefix", "");
+        String everyKey = n1.run(
+                "etcdctl",
+                "--endpoints=https://127.0.0.1:2379",
+                "--cacert=" + n1.identity("ca.crt"),
+                "--cert=" + asVoter[2],
+                "--key=" + asVoter[4],
+                "get",
+                "--prefix",
+                "");
         assertHas("rollcall/instances/web/", everyKey);
-        for (String shown : List.of(everyKey, unzipped(n1.home().resolve("bundle.zip")), n1.agent().log())) {
+        for (String shown : List.of(
+                everyKey, unzipped(n1.home().resolve("bundle.zip")), n1.agent().log())) {
             assertFalse(shown.contains("PRIVATE KEY") || shown.contains(key.group(1)));
         }
-        assertFalse(snapshot.contains(Files.readAllLines(app.identity("own.key")).get(1)));
+        assertFalse(
+                snapshot.contains(Files.readAllLines(app.identity("own.key")).get(1)));
 
         Files.writeString(app.home().resolve("ca.key"), key.group() + "\n");
         String voter = "https://" + n1.address();
         for (String name : List.of("root", "voter:n1", "host:app")) {
-            app.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-keyout", "forged.key", "-out", "forged.crt", "-subj", "/CN=" + name,
-                    "-addext", "subjectAltName=DNS:voter.rollcall.invalid", "-addext", "basicConstraints=CA:FALSE",
-                    "-CA", app.identity("ca.crt").toString(), "-CAkey", "ca.key");
+            app.run(
+                    "openssl",
+                    "req",
+                    "-x509",
+                    "-newkey",
+                    "ec",
+                    "-pkeyopt",
+                    "ec_paramgen_curve:P-256",
+                    "-nodes",
+                    "-keyout",
+                    "forged.key",
+                    "-out",
+                    "forged.crt",
+                    "-subj",
+                    "/CN=" + name,
+                    "-addext",
+                    "subjectAltName=DNS:voter.rollcall.invalid",
+                    "-addext",
+                    "basicConstraints=CA:FALSE",
+                    "-CA",
+                    app.identity("ca.crt").toString(),
+                    "-CAkey",
+                    "ca.key");
             String[] forged = {"-k", "--cert", "forged.crt", "--key", "forged.key"};
             assertEquals(401, app.status(voter + ":2379/v1/services", forged), name);
             assertEquals(0, app.status(voter + ":2380/version", forged), name);
@@ -136,15 +172,20 @@ class InvitationsIT extends OnLan {
         n3.stop();
         n3.setAddress("10.9.3.103");
         n3.restart().awaitReady();
-        n3.await("votes at its new address", () -> n1.voters().size() == 3
-                && n1.post("/v3/cluster/member/list", "{}").contains("https://10.9.3.103:2380"));
-        app.await("knows the new voters", () -> Files.readString(app.identity("enrollment"), StandardCharsets.ISO_8859_1)
-                .contains("10.9.3.103:2379"));
+        n3.await(
+                "votes at its new address",
+                () -> n1.voters().size() == 3
+                        && n1.post("/v3/cluster/member/list", "{}").contains("https://10.9.3.103:2380"));
+        app.await(
+                "knows the new voters",
+                () -> Files.readString(app.identity("enrollment"), StandardCharsets.ISO_8859_1)
+                        .contains("10.9.3.103:2379"));
 
         n1.agent().kill();
         app.stop();
         app.setAddress("10.9.3.102");
-        app.restart().await("is listed at its new address", () -> n2.addresses("web").equals(Set.of("10.9.3.102")));
+        app.restart()
+                .await("is listed at its new address", () -> n2.addresses("web").equals(Set.of("10.9.3.102")));
         assertEquals(key, app.certificate().getPublicKey());
     }
 
@@ -208,7 +249,8 @@ class InvitationsIT extends OnLan {
         LanHost n1 = lan.founder("n1");
         String right = n1.invite("--operator", "alice");
         InvitationText text = InvitationLine.parse(right);
-        String wrong = InvitationLine.encode(text.toBuilder().setSecret(ByteString.copyFrom(new byte[16])).build());
+        String wrong = InvitationLine.encode(
+                text.toBuilder().setSecret(ByteString.copyFrom(new byte[16])).build());
         LanHost guesser = lan.host("guesser");
         assertHas("is unknown", guesser.failure("login", wrong));
         n1.await("throttles", () -> guesser.failure("login", wrong).contains("too many"));
@@ -218,7 +260,8 @@ class InvitationsIT extends OnLan {
     @Test
     void linksSites() throws Exception {
         LanHost east = lan.founder("east", "--datacenter", "east");
-        LanHost west = lan.founder("west", "--datacenter", "west", "--service", "web", "--service-port", "8080");
+        LanHost west = lan.founder(
+                "west", "--datacenter", "west", "--service", "web", "--service-port", "8080", "--check", Lan.CHECK);
         assertHas("is up", east.rollcall("site", "add", "west", "--join", west.invite("--site", "east")));
         east.await("has the copy", () -> east.get("/v1/services/web?site=west").contains(west.address()));
 

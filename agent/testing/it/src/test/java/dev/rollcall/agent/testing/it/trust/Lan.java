@@ -1,14 +1,17 @@
 package dev.rollcall.agent.testing.it.trust;
 
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
 import dev.rollcall.agent.storeclient.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Hosts on one bridge, each with its own network namespace, name and home directory. It has no route outside. Needs no root. */
 public final class Lan implements AutoCloseable {
+    /** A check that passes as long as its agent runs. */
+    public static final String CHECK = "tcp://127.0.0.1:2379";
+
     private final Path directory;
     private final Program bridge;
     private final List<LanHost> hosts = new ArrayList<>();
@@ -36,15 +39,14 @@ public final class Lan implements AutoCloseable {
         List<String> atBridge =
                 List.of("nsenter", "--target=" + bridge.pid(), "--user", "--net", "--preserve-credentials");
         String link = "host" + number;
-        Program holder = hold(
-                LanHost.concat(atBridge, "unshare", "--net", "--uts"),
-                """
+        Program holder = hold(LanHost.concat(atBridge, "unshare", "--net", "--uts"), """
                 hostname %s
                 ip link add eth0 type veth peer name %s netns %d
                 nsenter --target=%d --net ip link set %s master lan up
-                ip addr add 10.9.3.%d/24 dev eth0; ip link set eth0 up; ip link set lo up"""
-                        .formatted(name, link, bridge.pid(), bridge.pid(), link, number));
-        LanHost host = new LanHost(name, "10.9.3." + number, Files.createDirectory(directory.resolve(name + number)), holder);
+                ip addr add 10.9.3.%d/24 dev eth0; ip link set eth0 up; ip link set lo up""".formatted(
+                        name, link, bridge.pid(), bridge.pid(), link, number));
+        LanHost host =
+                new LanHost(name, "10.9.3." + number, Files.createDirectory(directory.resolve(name + number)), holder);
         hosts.add(host);
         return host;
     }
@@ -58,8 +60,8 @@ public final class Lan implements AutoCloseable {
     public List<LanHost> threeVoters(String... founderFlags) throws Exception {
         LanHost first = founder("n1", founderFlags);
         String invitation = first.invite("--voter", "--uses", "2");
-        List<LanHost> voters =
-                List.of(first, host("n2").start("--join", invitation), host("n3").start("--join", invitation));
+        List<LanHost> voters = List.of(
+                first, host("n2").start("--join", invitation), host("n3").start("--join", invitation));
         voters.forEach(LanHost::awaitReady);
         first.await("has three voters", () -> first.voters().size() == 3);
         return voters;
@@ -81,7 +83,7 @@ public final class Lan implements AutoCloseable {
 
     /** The flags of a sidecar. */
     public static List<String> serving(String service, String invitation) {
-        return List.of("--join", invitation, "--service", service, "--service-port", "8080");
+        return List.of("--join", invitation, "--service", service, "--service-port", "8080", "--check", CHECK);
     }
 
     @Override

@@ -1,27 +1,28 @@
 package dev.rollcall.agent.testing.it.trust;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.testing.it.AgentProcess;
-import java.util.ArrayList;
-import java.util.Base64;
-import java.util.concurrent.Callable;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.util.stream.Collectors;
-import java.nio.file.Files;
+import dev.rollcall.agent.testing.it.NativeErrors;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
-import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import dev.rollcall.agent.testing.it.NativeErrors;
-import java.nio.file.Path;
-import dev.rollcall.agent.storeclient.Program;
 import java.util.Set;
-import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
 import java.util.TreeMap;
-import java.security.cert.X509Certificate;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A host of a {@link Lan}, with at most one agent. Programs on it use the default ports and directories. */
 public final class LanHost {
@@ -90,7 +91,10 @@ public final class LanHost {
     /** Shifts the clock of the programs that start from now on, by an offset such as {@code +1d}. */
     public void setClock(String offset) throws IOException, InterruptedException {
         Program.assume("faketime");
-        variables.put("LD_PRELOAD", Program.run(0, List.of("faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD")).strip());
+        variables.put(
+                "LD_PRELOAD",
+                Program.run(0, List.of("faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD"))
+                        .strip());
         variables.put("FAKETIME", offset);
         variables.put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
         variables.put("FAKETIME_FORCE_MONOTONIC_FIX", "0");
@@ -190,7 +194,8 @@ public final class LanHost {
     }
 
     public String invite(String... options) throws IOException, InterruptedException {
-        return rollcall(concat(List.of("invite"), options).toArray(String[]::new)).strip();
+        return rollcall(concat(List.of("invite"), options).toArray(String[]::new))
+                .strip();
     }
 
     /** Returns the objects of a list in the JSON of a command. */
@@ -199,7 +204,8 @@ public final class LanHost {
     }
 
     private static List<JsonObject> objects(String json, String field) {
-        return new JsonObject(json).getJsonArray(field).stream().map(JsonObject.class::cast).toList();
+        return new JsonObject(json)
+                .getJsonArray(field).stream().map(JsonObject.class::cast).toList();
     }
 
     /** Returns the identities that {@code agents} shows, by name. */
@@ -232,7 +238,8 @@ public final class LanHost {
     /** Returns the status of a response; 0 if there is none. */
     public int status(String url, String... options) throws IOException, InterruptedException {
         List<String> curl = List.of("curl", "-s", "-m", "30", "-o", "/dev/null", "-w", "%{http_code}", url);
-        return Integer.parseInt(attempt(concat(curl, options).toArray(String[]::new)).output());
+        return Integer.parseInt(
+                attempt(concat(curl, options).toArray(String[]::new)).output());
     }
 
     public String get(String path) throws IOException, InterruptedException {

@@ -1,12 +1,13 @@
 package dev.rollcall.agent.testing.it.trust;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.rollcall.agent.testing.it.LongTest;
+import java.io.IOException;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import java.io.IOException;
-import dev.rollcall.agent.testing.it.LongTest;
-import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A test with a {@link Lan} of its own. */
 @LongTest

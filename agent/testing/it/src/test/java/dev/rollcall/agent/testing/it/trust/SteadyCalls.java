@@ -1,15 +1,16 @@
 package dev.rollcall.agent.testing.it.trust;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.rollcall.client.fixture.Await;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
-import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Repeats a call until it is closed. Closing fails the test if any call has failed. */
 public final class SteadyCalls implements AutoCloseable {
