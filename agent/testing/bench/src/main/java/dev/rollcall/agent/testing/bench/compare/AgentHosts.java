@@ -3,10 +3,13 @@ package dev.rollcall.agent.testing.bench.compare;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongToDoubleFunction;
 import java.util.stream.Collectors;
@@ -23,15 +26,22 @@ final class AgentHosts implements AutoCloseable {
     static final List<String> SERVERS = List.of("127.10.0.1", "127.10.0.2", "127.10.0.3");
     private static final int SERVICES = 5;
     private static final int PORT = 2379;
+    private static final int FOUNDING_SECONDS = 60;
 
     private final Product product;
     private final List<String> agentFlags;
     private final Path directory;
     private final Processes processes;
     private final List<String> agents;
+    private final boolean secure;
+    private final Map<String, String> invitations = new HashMap<>();
 
-    /** @param agentFlags further flags of Rollcall's client agents */
-    AgentHosts(Product product, int size, List<String> agentFlags, Path parent) {
+    /**
+     * @param agentFlags further flags of Rollcall's client agents
+     * @param secure whether Rollcall's first server founds the cluster, and all others join by invitation
+     */
+    AgentHosts(Product product, int size, List<String> agentFlags, boolean secure, Path parent) {
+        this.secure = secure;
         this.product = product;
         this.agentFlags = agentFlags;
         directory = Directories.create(parent, product.name() + "-");
@@ -56,10 +66,27 @@ final class AgentHosts implements AutoCloseable {
                 .toList();
     }
 
-    void startServers() throws IOException {
+    void startServers() throws IOException, InterruptedException {
         for (String server : SERVERS) {
             start(server, List.of());
+            if (secure && invitations.isEmpty()) {
+                new Poll(FOUNDING_SECONDS, 100)
+                        .until(() -> api(server).tryGet("/readyz").isPresent(), () -> server + " is not ready");
+                invitations.put("voter", invite("--voter", "--uses=" + (SERVERS.size() - 1)));
+                invitations.put("host", invite("--services=group*", "--uses=" + agents.size()));
+            }
         }
+    }
+
+    private String invite(String... options) throws IOException, InterruptedException {
+        List<String> line = new ArrayList<>(List.of(
+                "env",
+                "ROLLCALL_DATA_DIR=" + directory.resolve(SERVERS.get(0)).resolve("data"),
+                "XDG_CONFIG_HOME=" + directory,
+                product.command().get(0),
+                "invite"));
+        line.addAll(List.of(options));
+        return ServerProcess.run(line, directory).strip();
     }
 
     void startAgents() throws IOException {
@@ -80,22 +107,24 @@ final class AgentHosts implements AutoCloseable {
                     JsonObject.of("services", definitions).encode());
         }
         Path data = config.resolveSibling("data");
-        processes.start(
-                host,
-                product.command(product.isRollcall() ? rollcall(host, data, config) : consul(host, data, config)));
+        List<String> line = new ArrayList<>(List.of("env", "XDG_STATE_HOME=" + config.getParent()));
+        line.addAll(product.command(product.isRollcall() ? rollcall(host, data, config) : consul(host, data, config)));
+        processes.start(host, line);
     }
 
     private List<String> rollcall(String host, Path data, Path config) {
         List<String> flags = new ArrayList<>(List.of(
                 "--name=" + name(host), "--data-dir=" + data, "--listen-client-urls=http://" + host + ":" + PORT));
-        if (SERVERS.contains(host)) {
+        if (SERVERS.contains(host) && secure) {
+            flags.add("--listen-peer-urls=https://" + host + ":2380");
+            flags.add(host.equals(SERVERS.get(0)) ? "--init" : "--join=" + invitations.get("voter"));
+        } else if (SERVERS.contains(host)) {
             flags.add(SERVERS.stream()
                     .map(server -> name(server) + "=http://" + server + ":2380")
                     .collect(Collectors.joining(",", "--initial-cluster=", "")));
         } else {
-            flags.add(SERVERS.stream()
-                    .map(server -> server + ":" + PORT)
-                    .collect(Collectors.joining(",", "--join=", "")));
+            String servers = SERVERS.stream().map(server -> server + ":" + PORT).collect(Collectors.joining(","));
+            flags.add("--join=" + (secure ? invitations.get("host") : servers));
             flags.add("--config-dir=" + config);
             flags.addAll(agentFlags);
         }
@@ -125,6 +154,19 @@ final class AgentHosts implements AutoCloseable {
 
     private static String name(String host) {
         return "node-" + host.replace('.', '-');
+    }
+
+    static InetSocketAddress socket(String host) {
+        return new InetSocketAddress(host, PORT);
+    }
+
+    /** Whether all servers vote. Those that have joined begin as learners. */
+    static boolean hasAllVoters(String server) {
+        return api(server)
+                .tryGet("/v1/status/peers")
+                .map(JsonArray::new)
+                .filter(peers -> peers.size() == SERVERS.size())
+                .isPresent();
     }
 
     static HttpApi api(String host) {

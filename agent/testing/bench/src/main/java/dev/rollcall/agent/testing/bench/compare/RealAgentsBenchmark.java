@@ -1,5 +1,7 @@
 package dev.rollcall.agent.testing.bench.compare;
 
+import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.testing.bench.load.HttpLoad;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,6 +30,8 @@ public final class RealAgentsBenchmark extends ServersCommand {
     private static final int LIMIT_SECONDS = 240;
     private static final int DOWN_SECONDS = 5;
     private static final int READERS = 16;
+    private static final int LOOKUP_SECONDS = 3;
+    private static final String SECURE = "Rollcall, secure";
     /** About so many agents are asked after a restart. */
     private static final int SAMPLE = 30;
 
@@ -48,6 +52,9 @@ public final class RealAgentsBenchmark extends ServersCommand {
     @Option(names = "--hold-used-only", description = "pass this flag to Rollcall's client agents")
     private boolean holdUsedOnly;
 
+    @Option(names = "--secure", description = "also measure a cluster that --init has founded")
+    private boolean secure;
+
     @Override
     void validate() {
         requireRange("--agents", agents, 2 * AgentHosts.REPLICAS, MAX_AGENTS);
@@ -67,15 +74,23 @@ public final class RealAgentsBenchmark extends ServersCommand {
         List<Product> products = consul == null
                 ? List.of(Product.rollcall(rollcall))
                 : List.of(Product.rollcall(rollcall), Product.consul(consul));
-        MedianTable table = MedianTable.of(products);
+        List<String> columns =
+                new ArrayList<>(products.stream().map(Product::name).toList());
+        if (secure) {
+            columns.add(SECURE);
+        }
+        MedianTable table = new MedianTable(columns);
         List<String> flags = holdUsedOnly ? List.of("--hold-used-only") : List.of();
-        for (Product product : products) {
-            log(agents + " agents of " + product);
-            try (AgentHosts hosts = new AgentHosts(product, agents, flags, directory)) {
-                start(hosts, table, product.name());
-                rest(hosts, table, product.name());
-                restartServers(hosts, table, product.name());
-                killAgents(hosts, table, product.name());
+        for (String column : columns) {
+            log(agents + " agents of " + column);
+            boolean founded = column.equals(SECURE);
+            Product product = products.get(founded ? 0 : columns.indexOf(column));
+            try (AgentHosts hosts = new AgentHosts(product, agents, flags, founded, directory)) {
+                start(hosts, table, column);
+                rest(hosts, table, column);
+                lookUp(hosts, table, column);
+                restartServers(hosts, table, column);
+                killAgents(hosts, table, column);
             }
         }
         addTable(table);
@@ -87,9 +102,10 @@ public final class RealAgentsBenchmark extends ServersCommand {
                 IntStream.range(0, AgentHosts.SERVERS.size()),
                 200,
                 n -> AgentHosts.api(AgentHosts.SERVERS.get(n))
-                        .tryGet("/v1/status/leader")
-                        .orElse("")
-                        .contains(":"));
+                                .tryGet("/v1/status/leader")
+                                .orElse("")
+                                .contains(":")
+                        && AgentHosts.hasAllVoters(AgentHosts.SERVERS.get(n)));
         long startNanos = System.nanoTime();
         double cpuUs = hosts.sum(AgentHosts.SERVERS, ProcFiles::cpuUs);
         hosts.startAgents();
@@ -118,6 +134,18 @@ public final class RealAgentsBenchmark extends ServersCommand {
                 "private memory of an agent, MiB",
                 1,
                 hosts.sum(hosts.agents(), ProcFiles::anonymousMib) / agents);
+    }
+
+    private static void lookUp(AgentHosts hosts, MedianTable table, String column) throws InterruptedException {
+        String path = "/v1/health/service/" + hosts.offered(1).get(0) + "?passing&cached";
+        try (HttpLoad load = new HttpLoad(AgentHosts.socket(hosts.agent(0)), path, READERS)) {
+            for (int round = 0; round < 3; round++) {
+                table.add(column, "lookups at one agent, per s", 0, load.perSecond(LOOKUP_SECONDS));
+            }
+            if (load.failed() > 0) {
+                throw new CommandException(load.failed() + " lookups have failed");
+            }
+        }
     }
 
     private void restartServers(AgentHosts hosts, MedianTable table, String column)

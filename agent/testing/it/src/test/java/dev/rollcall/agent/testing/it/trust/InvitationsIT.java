@@ -47,7 +47,7 @@ class InvitationsIT extends OnLan {
         root.failure("audit");
         assertEquals(401, root.status("https://" + n1.address() + ":2379/v1/services", "-k"));
         assertEquals(new JsonArray().add("web"), n1.identities().get("root").getJsonArray("rights"));
-        assertHas("identities", root.doctor());
+        assertHas("the client and peer ports of all members are open", root.doctor());
     }
 
     @Test
