@@ -335,3 +335,33 @@ tests:
         eval_time: 13m
         exp_samples: [{ labels: '{alertname="RollcallListsUnconfirmed", reason="no-store"}', value: 1 }]
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 17m }
+
+  - name: certificates of 15 minutes renew themselves, also late, and one for a year is far from its end
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_certificate_expires_soon{job="rollcall", instance="pod", use="connections to members"}', values: '0x17 1x1 0x8 1x1 0x10' }
+      - { series: 'rollcall_certificate_expiry_days{job="rollcall", instance="pod", use="connections to members"}', values: '0.01-0.0007x7 0.01-0.0007x11 0.01-0.0007x10 0.01-0.0007x7' }
+      - { series: 'rollcall_certificate_expires_soon{job="rollcall", instance="n1", use="client port"}', values: '0x40' }
+      - { series: 'rollcall_certificate_expiry_days{job="rollcall", instance="n1", use="client port"}', values: '200x40' }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[40m])', eval_time: 38m }
+
+  - name: two certificates of a voter near their end until they are replaced, and that of a sidecar has expired
+    interval: 1m
+    input_series:
+      - { series: 'rollcall_certificate_expires_soon{job="rollcall", instance="n1", use="client port"}', values: '1x15 0x5' }
+      - { series: 'rollcall_certificate_expiry_days{job="rollcall", instance="n1", use="client port"}', values: '29x15 365x5' }
+      - { series: 'rollcall_certificate_expires_soon{job="rollcall", instance="n1", use="peer port"}', values: '1x15 0x5' }
+      - { series: 'rollcall_certificate_expiry_days{job="rollcall", instance="n1", use="peer port"}', values: '12x15 365x5' }
+      - { series: 'rollcall_certificate_expires_soon{job="rollcall", instance="app", use="connections to members"}', values: '1x21' }
+      - { series: 'rollcall_certificate_expiry_days{job="rollcall", instance="app", use="connections to members"}', values: '-2x21' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="RollcallCertificateExpires", instance="app"}', value: 1 }
+          - { labels: '{alertname="RollcallCertificateExpires", instance="n1"}', value: 1 }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{ labels: '{alertname="RollcallCertificateExpires", instance="app"}', value: 1 }]

@@ -132,6 +132,22 @@ groups:
             The lines with "backup:" in its log say why. It needs a leader, and write permission and free space in its
             --backup-dir.
 
+      # An agent with an identity renews after half of the lifetime, and the metric is 1 in the last third. The delay covers a
+      # renewal that is late, and tools that replace the files of an outside authority at two thirds.
+      - alert: RollcallCertificateExpires
+        expr: |
+          min by (cluster, instance) (
+            rollcall_certificate_expiry_days{job="rollcall"} and rollcall_certificate_expires_soon == 1
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          manual: docs/operate/secure-cluster.md
+          summary: '{{ $labels.instance }} has a certificate with {{ $value | printf "%.1f" }} days left.'
+          description: >-
+            If it is from an outside authority or from "rollcall certs init", replace its files: no restart is needed. After --init
+            or an invitation, the agent renews it by itself, and its log says why it cannot.
+
       # One elected agent exports the number, and the others export 0. An agent counts as vanished for an hour.
       - alert: RollcallAgentsVanished
         expr: max by (cluster) (rollcall_agents_vanished{job="rollcall"}) > 0

@@ -9,6 +9,9 @@ import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.DnsAgent;
 import dev.rollcall.agent.testing.it.IsolatedNetwork;
 import dev.rollcall.agent.testing.it.LongTest;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
+import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
+import dev.rollcall.agent.transport.tls.CertificateDirectory;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;
@@ -20,6 +23,8 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -98,8 +103,9 @@ class MonitoringIT {
         loseKubernetes();
 
         AgentProcess sidecar = start(3, List.of("--join=" + FIRST), anotherVersion());
-        start(2, voter(2, "--backup-interval=1s"));
+        start(2, withExpiringCertificate(voter(2, "--backup-interval=1s")));
         publishPods(1, 2, 3);
+        fires("RollcallCertificateExpires");
         fires("RollcallMixedVersions");
         fires("RollcallMembersDisagree"); // the second voter is a cluster of its own
         Await.until(
@@ -307,6 +313,18 @@ class MonitoringIT {
         flags.add("--initial-cluster=pod%1$d=http://10.9.1.%1$d:2380".formatted(pod));
         flags.add("--backup-dir=" + directory.resolve("backups" + pod));
         return flags;
+    }
+
+    /** Returns the flags of a voter whose peer port has a certificate in the last days of its year. */
+    private List<String> withExpiringCertificate(List<String> flags) throws IOException {
+        Instant now = Instant.now();
+        Validity validity = new Validity(now.minus(Duration.ofDays(360)), now.plus(Duration.ofDays(5)));
+        var peer = CertificateDirectory.open(directory.resolve("certs"), "ca", validity)
+                .issue("peer", null, Use.PEER, List.of("10.9.1.2"), validity);
+        return Stream.concat(
+                        flags.stream().map(flag -> flag.replace("=http://", "=https://")),
+                        Stream.of("--peer-cert-file=" + peer.certificate(), "--peer-key-file=" + peer.key()))
+                .toList();
     }
 
     private AgentProcess start(int pod, List<String> flags, String... jvm) {
