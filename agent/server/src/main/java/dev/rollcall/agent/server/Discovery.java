@@ -240,7 +240,8 @@ public final class Discovery {
                 role::upstream,
                 role::holdsStore,
                 all -> xds == null ? null : xds.describe(all),
-                consulKeys::warnOfRestart);
+                consulKeys::warnOfRestart,
+                RemoteOperations.security(config));
         var ownViews = new DiscoveryRoutes.Views(
                 table,
                 table.status(),

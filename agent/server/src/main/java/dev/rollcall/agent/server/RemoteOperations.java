@@ -1,6 +1,7 @@
 package dev.rollcall.agent.server;
 
 import dev.rollcall.agent.adapters.http.discovery.AgentListRoutes;
+import dev.rollcall.agent.adapters.http.discovery.SecurityView;
 import dev.rollcall.agent.adapters.http.instances.InstanceRoutes;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
@@ -9,6 +10,7 @@ import dev.rollcall.agent.discovery.registration.Rules;
 import dev.rollcall.agent.discovery.sites.SiteConnector;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.config.ConfiguredRole;
+import dev.rollcall.agent.server.config.flags.OpenListeners;
 import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.net.HostResolver;
 import dev.rollcall.registry.core.Registry;
@@ -46,13 +48,16 @@ import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.registry.platform.process.Version;
+import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.Router;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,6 +133,7 @@ final class RemoteOperations {
         Supplier<String> roleName = () -> role.holdsStore() ? "voter" : "client";
         Presence.Self listed = new Presence.Self(user, zone, Version.ROLLCALL, roleName);
         this.presence = services.newPresence(table.uses(), table::expireUses, listed);
+        security(config).follow(vertx, presence::setTrust);
         String agent = config.identity().agentId();
         InstanceRequests requests =
                 new InstanceRequests(loop, reader, agent, services.instances(), services.modes(), table.barrier());
@@ -177,6 +183,24 @@ final class RemoteOperations {
                         "Instances of Eureka's clients that this agent has taken out of traffic because their port had closed.");
         metrics.gauge("rollcall_imports_abandoned", imports::count)
                 .help("Sources of imported instances whose sync is gone; 0 unless this agent records the history.");
+    }
+
+    static SecurityView security(AgentConfig config) {
+        AgentConfig.Listen listen = config.listen();
+        AgentConfig.Cluster cluster = config.cluster();
+        AgentConfig.Tls tls = config.tls();
+        List<HttpUrl> peerUrls = cluster.listenPeerUrls().isEmpty() && tls.peers() == null
+                ? cluster.bootstrap().initialAdvertisePeerUrls()
+                : cluster.listenPeerUrls();
+        return new SecurityView(
+                config.enrolled() != null,
+                listen.insecure(),
+                Stream.concat(listen.clientUrls().stream(), listen.httpUrls().stream())
+                        .toList(),
+                peerUrls.stream().filter(OpenListeners::isOpen).toList(),
+                tls.clients(),
+                cluster.join().stream().anyMatch(url -> url.startsWith("https://")) ? tls.members() : null,
+                tls.peers());
     }
 
     private static Probes probes(EventLoop loop) {

@@ -480,4 +480,24 @@ public final class TlsCredentials {
         parse(pair.certificate(), files, Pem::certificates);
         return parse(pair.key(), files, key -> KeyEntry.of(files.getOrDefault(pair.certificate(), new byte[0]), key));
     }
+
+    /**
+     * Returns the valid authorities in the file that verifies the other side; empty if no such file does.
+     *
+     * @param ofClients whether the other side opens the connection
+     */
+    public List<X509Certificate> authorities(boolean ofClients) {
+        if (use != null) {
+            return ofClients && outside != null ? outside.authorities(true) : List.of();
+        }
+        TlsSettings.Verification sides = settings.verification();
+        boolean verifies = settings.files().ca() != null && (ofClients ? sides.clients() : sides.servers());
+        return verifies ? List.of(verifier.getAcceptedIssuers()) : List.of();
+    }
+
+    /** Returns the certificates that this side presents when it opens a connection; empty for none. */
+    public List<X509Certificate> clientChain() {
+        KeyEntry own = loaded.client();
+        return own == null ? List.of() : own.chain();
+    }
 }

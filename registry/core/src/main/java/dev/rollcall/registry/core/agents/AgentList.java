@@ -85,6 +85,7 @@ public record AgentList(KeyValue store, LongSupplier nowMs, long maxBytes) {
 
     private static long bytes(AgentRecord agent) {
         return ENTRY_BYTES
+                + agent.trust().heapBytes()
                 + Footprint.of(agent.id(), agent.address(), agent.role(), agent.zone(), agent.version())
                 + Footprint.of(Objects.toString(agent.datacenter(), ""), agent.seenAs())
                 + Footprint.of(agent.services().toArray(String[]::new))

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.core.agents;
 
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param conflicts its instances, as {@code service/id}, that another agent has registered
  * @param datacenter as it was given; empty for none, and null if the agent has not told
  * @param seenAs the address that the members see, if it has instances at {@code address} behind a container's NAT; otherwise empty
+ * @param trust its certificates and authorities
  */
 public record AgentRecord(
         String id,
@@ -45,7 +47,8 @@ public record AgentRecord(
         NodeState node,
         List<String> conflicts,
         @Nullable String datacenter,
-        String seenAs) {
+        String seenAs,
+        AgentTrust trust) {
     public static final String PREFIX = "rollcall/agents/";
     public static final String ALIVE = "/alive";
 
@@ -101,6 +104,7 @@ public record AgentRecord(
         if (!conflicts.isEmpty()) {
             json.put("conflicts", new JsonArray(conflicts));
         }
+        trust.addTo(json);
         return vanished == null ? json : json.put("vanished", vanished.toString());
     }
 
@@ -126,7 +130,8 @@ public record AgentRecord(
                     NodeState.decode(json.object("node")),
                     names(json, "conflicts", name -> name.matches("[a-z0-9-]{1,63}/[a-z0-9-]{1,63}"), MAX_CONFLICTS),
                     json.has("datacenter") ? text(json, "datacenter") : null,
-                    text(json, "seenAs"));
+                    text(json, "seenAs"),
+                    AgentTrust.of(json));
         } catch (InvalidServiceException malformed) {
             return null;
         }
@@ -159,6 +164,7 @@ public record AgentRecord(
                 NodeState.NONE,
                 conflicts.stream().filter(isReadable).toList(),
                 datacenter,
-                seenAs);
+                seenAs,
+                trust);
     }
 }

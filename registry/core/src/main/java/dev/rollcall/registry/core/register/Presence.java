@@ -8,6 +8,7 @@ import dev.rollcall.registry.core.store.KeyValue.Op;
 import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.table.ClientUses;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
@@ -52,6 +53,7 @@ public final class Presence {
     private String written = "";
 
     private String seenAs = "";
+    private AgentTrust trust = AgentTrust.NONE;
     private boolean warnedOfNat;
     private long writtenRevision;
     private long notBeforeNanos;
@@ -137,6 +139,17 @@ public final class Presence {
         });
     }
 
+    /** Sets what the record says about certificates. Only a change causes a write. */
+    public void setTrust(AgentTrust current) {
+        loop.run(() -> {
+            boolean differs = !current.equals(trust);
+            trust = current;
+            if (differs && started) {
+                changed();
+            }
+        });
+    }
+
     /** Returns the record as this agent would write it now. */
     public Future<AgentRecord> current() {
         return loop.call(() -> Future.succeededFuture(record()));
@@ -165,7 +178,8 @@ public final class Presence {
                         .limit(AgentRecord.MAX_CONFLICTS)
                         .toList(),
                 shared.site().datacenter(),
-                all.stream().anyMatch(one -> one.declared().address() == null) ? seenAs : "");
+                all.stream().anyMatch(one -> one.declared().address() == null) ? seenAs : "",
+                trust);
     }
 
     private void warnOfNat(AgentRecord record) {

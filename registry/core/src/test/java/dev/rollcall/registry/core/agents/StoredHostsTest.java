@@ -8,6 +8,7 @@ import dev.rollcall.registry.core.agents.Nodes.Agent;
 import dev.rollcall.registry.core.agents.Nodes.Host;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.NodeState;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +41,8 @@ class StoredHostsTest {
                 NodeState.NONE,
                 List.of(),
                 "",
-                "");
+                "",
+                AgentTrust.NONE);
         return change(id + "/" + start, agent.encode(), false);
     }
 

@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.rollcall.registry.core.agents.AgentList;
 import dev.rollcall.registry.core.agents.VanishedAgents;
 import dev.rollcall.registry.core.register.ManualCluster.Agent;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.ServiceDefinition;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +67,23 @@ class PresenceTest {
         cluster.advance(ofMinutes(20));
         assertEquals(List.of(), cluster.changesAfter(before));
         assertEquals(1, cluster.store.leases().size());
+    }
+
+    @Test
+    void onlyChangeOfTrustIsWritten() throws IOException {
+        Agent agent = present(cluster.start("web", WEB));
+        List<String> ids = List.of("0123abcd:0123456789abcdef");
+        AgentTrust trust = new AgentTrust(false, false, false, ids, List.of(), List.of(), ids, Instant.EPOCH);
+        agent.presence.setTrust(trust);
+        cluster.advance(ofSeconds(5));
+        AgentList.Listing stored =
+                agent.get(at -> new AgentList(cluster.store, at.loop::currentTimeMillis, 1 << 20).read(null, false));
+        assertEquals(trust, stored.entries().get(0).agent().trust());
+
+        long before = cluster.store.revision();
+        agent.presence.setTrust(trust);
+        cluster.advance(ofMinutes(1));
+        assertEquals(List.of(), cluster.changesAfter(before));
     }
 
     @Test

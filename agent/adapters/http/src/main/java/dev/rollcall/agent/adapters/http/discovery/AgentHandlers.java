@@ -80,7 +80,15 @@ record AgentHandlers(
             long limit = RegistryCapacity.of(table);
             head.put("capacity", JsonObject.of("instances", table.ordinaryInstances(), "limit", limit));
         }
-        head.put("authentication", gate.isAuthenticationEnabled());
+        boolean authentication = gate.isAuthenticationEnabled();
+        head.put("authentication", authentication);
+        List<String> open = agent.security()
+                .open(agent.holdsStore().getAsBoolean(), agent.upstream().get());
+        // An agent that has not reached the store does not know whether authentication is enabled.
+        if (!authentication && !open.isEmpty() && table.ready().succeeded()) {
+            head.put("open", new JsonArray(open));
+        }
+        agent.security().trust().addTo(head);
         if (!refused.isEmpty()) {
             JsonArray refusals = new JsonArray();
             refused.forEach(one -> refusals.add(JsonObject.of("service", one.service(), "refusal", one.reason())

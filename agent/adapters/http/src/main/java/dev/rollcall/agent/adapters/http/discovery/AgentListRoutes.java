@@ -15,6 +15,7 @@ import dev.rollcall.registry.core.agents.AgentRecord;
 import dev.rollcall.registry.core.register.Presence;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.TableStatus;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Context;
@@ -221,7 +222,8 @@ public final class AgentListRoutes {
                 NodeState.NONE,
                 List.of(),
                 null,
-                "");
+                "",
+                AgentTrust.NONE);
         return new Entry(agent, row.getValue("term") != null, "", false);
     }
 

@@ -21,14 +21,15 @@ public record AgentView(
         Supplier<@Nullable String> upstream,
         BooleanSupplier holdsStore,
         Function<Boolean, @Nullable JsonObject> xds,
-        Supplier<Future<List<String>>> handoverWarnings) {
-    /** An agent whose handover keeps everything. */
+        Supplier<Future<List<String>>> handoverWarnings,
+        SecurityView security) {
+    /** An agent on loopback whose handover keeps everything. */
     public AgentView(
             String id,
             String role,
             Supplier<@Nullable String> upstream,
             BooleanSupplier holdsStore,
             Function<Boolean, @Nullable JsonObject> xds) {
-        this(id, role, upstream, holdsStore, xds, () -> Future.succeededFuture(List.of()));
+        this(id, role, upstream, holdsStore, xds, () -> Future.succeededFuture(List.of()), SecurityView.LOCAL);
     }
 }

@@ -114,6 +114,7 @@ function lost(error, heard) {
     show('lost', 'Not logged in', h('span', {}, user() ? 'The login is no longer valid.' : 'This agent shows its services to users only.'),
       h('button', { onclick: login }, 'Log in'));
     showAccount(true);
+    showOpen([]);
   } else if (error) {
     show('lost', 'Not connected', h('span', {},
       `Not connected: ${error.message}. `,
@@ -135,10 +136,20 @@ async function identify() {
     shared.agent = await get('v1/agent');
     document.getElementById('agent').textContent = `${plain(shared.agent.id)} · ${shared.agent.role}`;
     showAccount(shared.agent.authentication);
+    showOpen(shared.agent.open ?? []);
     view.changed?.(new Set());
   } catch {
     // The stream reports lost connections.
   }
+}
+
+/** Warns of the URLs at which other hosts need no credentials. */
+function showOpen(urls) {
+  const warning = document.getElementById('open');
+  warning.hidden = urls.length === 0;
+  warning.replaceChildren(h('strong', {}, 'This cluster is open.'),
+    ` Any host that reaches ${plain(urls[0] ?? '')} can read, change and delete all data. `,
+    h('code', {}, 'rollcall doctor'), ' says how to secure it.');
 }
 
 function showAccount(needed) {

@@ -58,6 +58,23 @@ class WebPageIT {
     }
 
     @Test
+    void saysThatClusterIsOpen(@TempDir Path directory) throws Exception {
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        "http://0.0.0.0:" + ports.get(0),
+                        "--insecure",
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"));
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(ports.get(0)).awaitReady();
+            browser.open("http://127.0.0.1:" + ports.get(0));
+            awaitText(browser, "This cluster is open.");
+        }
+    }
+
+    @Test
     void showsInstancesThatLeaveAndLostConnections(@TempDir Path directory) throws Exception {
         String address = "http://127.0.0.1:" + ports.get(0);
         String peer = "http://127.0.0.1:" + ports.get(1);
