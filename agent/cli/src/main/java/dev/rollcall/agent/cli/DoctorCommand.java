@@ -140,11 +140,22 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
             String expected = version == null ? Version.ROLLCALL : version;
             checks.add(agent == null ? gate.instances() : gate.instances(agent, expected));
         }
-        checks.addAll(0, Diagnosis.of(api, endpoints()).checks());
-        DescribeResponse identities =
-                checks.stream().anyMatch(CheckOutcome::mayBeTransient) ? null : describeIfOperator();
-        if (identities != null) {
-            checks.add(IdentityChecks.identities(identities));
+        // An upgrade must not go on while members are unexamined.
+        Diagnosis diagnosis = Diagnosis.of(api, endpoints(), !upgrading && tls() == null);
+        checks.addAll(0, withIdentities(diagnosis, this));
+        return checks;
+    }
+
+    /** Returns the checks of a diagnosis, and that of the identities, which needs a quorum. */
+    static List<CheckOutcome> withIdentities(Diagnosis diagnosis, RemoteCommand command) {
+        List<CheckOutcome> checks = new ArrayList<>(diagnosis.checks());
+        if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {
+            DescribeResponse identities = command.describeIfOperator();
+            if (identities != null) {
+                checks.add(IdentityChecks.identities(identities));
+            } else if (diagnosis.hasAuthority()) {
+                checks.add(IdentityChecks.unexamined());
+            }
         }
         return checks;
     }

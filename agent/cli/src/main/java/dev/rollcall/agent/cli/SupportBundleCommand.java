@@ -65,9 +65,10 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
         Diagnosis diagnosis;
         try (FileChannel out = PrivateFiles.open(file);
                 ZipOutputStream zip = new ZipOutputStream(Channels.newOutputStream(out), StandardCharsets.UTF_8)) {
-            diagnosis = Diagnosis.of(api, endpoints());
+            diagnosis = Diagnosis.of(api, endpoints(), tls() == null);
             StringWriter text = new StringWriter();
-            DoctorCommand.print(diagnosis.checks(), CheckOutcome::isDecisive, new PrintWriter(text, true));
+            List<CheckOutcome> checks = DoctorCommand.withIdentities(diagnosis, this);
+            DoctorCommand.print(checks, CheckOutcome::isDecisive, new PrintWriter(text, true));
             add(zip, "doctor.txt", text.toString());
             for (StoreEndpoint agent : diagnosis.agents()) {
                 addAgent(zip, api, agent);
@@ -78,7 +79,10 @@ final class SupportBundleCommand extends RemoteCommand implements Callable<Integ
             throw CommandException.cannotWrite(file, file, e);
         }
         if (unauthorized) {
-            report("set ROLLCALL_USER=NAME:PASSWORD to a user with the role root");
+            report(
+                    diagnosis.hasAuthority()
+                            ? "run this command as an operator: see 'rollcall login'"
+                            : "set ROLLCALL_USER=NAME:PASSWORD to a user with the role root");
         }
         int agents = diagnosis.agents().size();
         JsonObject result = JsonObject.of("file", file.toString(), "agents", agents, "complete", complete);

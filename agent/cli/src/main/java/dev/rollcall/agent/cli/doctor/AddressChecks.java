@@ -101,6 +101,9 @@ final class AddressChecks {
     private static List<Finding> ports(ClusterReport report, ListedMember member) {
         double connected = report.connectedToLeader(member);
         Map<String, String> clients = failures(report, member.clientUrls());
+        if (member.responds()) {
+            clients.keySet().removeIf(report::lacksCertificates);
+        }
         Map<String, String> peers = failures(report, member.peerUrls());
         if (clients.size() + peers.size() == member.urls().size() && !member.responds() && connected != 1) {
             String reasons = Diagnosis.names(Stream.concat(clients.entrySet().stream(), peers.entrySet().stream())
@@ -148,7 +151,7 @@ final class AddressChecks {
         }
         AgentReport agent = report.reports().get(StoreEndpoint.parse(url));
         AgentReport.Failure failure = agent == null ? null : agent.failure();
-        return failure != null && failure.cause() == AgentReport.Cause.TLS
+        return failure != null && (failure.cause() == AgentReport.Cause.TLS || report.lacksCertificates(url))
                 ? "give the certificates with --cacert, --cert and --key"
                 : "its process hangs or is overloaded: save a thread dump with 'jcmd PID Thread.print', then restart it";
     }

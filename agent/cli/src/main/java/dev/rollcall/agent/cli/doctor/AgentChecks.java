@@ -77,7 +77,7 @@ final class AgentChecks {
             return new Finding(name + " is not an agent of Rollcall" + actual, "name agents with --endpoints");
         }
         String action = switch (failure.cause()) {
-            case TLS -> "give the certificates with --cacert, --cert and --key";
+            case TLS, NO_CERTIFICATES -> "give the certificates with --cacert, --cert and --key";
             case NOT_HTTP -> "name the client port of an agent with --endpoints, not its peer port";
             case NEEDS_HTTPS -> "correct --endpoints, and give the certificates with --cacert, --cert and --key";
             case OTHER -> "start the agent there, or name running agents with --endpoints";

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the {@linkplain Builds build} of Rollcall, or the version of etcd after {@link #ETCD}; empty if it is neither
  * @param metrics empty if the agent does not serve them at this port
  * @param clock null if unknown
- * @param xds that field of {@code /v1/agent}; null if the agent has had no xDS client
+ * @param self the response of {@code /v1/agent}; null if there is none
  */
 record AgentReport(
         @Nullable Failure failure,
@@ -25,7 +25,7 @@ record AgentReport(
         MetricSamples metrics,
         @Nullable ClockOffset clock,
         List<CheckOutcome.Finding> refusals,
-        @Nullable JsonReader xds) {
+        @Nullable JsonReader self) {
 
     static final String ETCD = "etcd ";
 
@@ -38,6 +38,8 @@ record AgentReport(
     enum Cause {
         /** The TLS handshake failed, or the agent refused the client's certificate. */
         TLS,
+        /** Like {@link #TLS}, at a member that the user has not named, for a command that has no certificates. */
+        NO_CERTIFICATES,
         /** The port does not speak HTTP. */
         NOT_HTTP,
         /** The port uses TLS, and the endpoint does not. */
@@ -84,6 +86,12 @@ record AgentReport(
     @Nullable
     String failureReason() {
         return failure == null ? null : failure.reason();
+    }
+
+    /** Null if the agent has had no xDS client. */
+    @Nullable
+    JsonReader xds() {
+        return self != null && self.has("xds") ? self.child("xds") : null;
     }
 
     boolean isRollcall() {

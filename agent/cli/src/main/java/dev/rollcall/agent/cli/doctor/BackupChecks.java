@@ -50,6 +50,9 @@ final class BackupChecks {
         if (newest != null) {
             return CheckOutcome.of("backups", newest, findings);
         }
+        if (!report.labels(report::isUnexamined).isEmpty()) {
+            return CheckOutcome.skipped("backups", "not all members were examined");
+        }
         String none = "no member that responds has --backup-dir";
         return servesOtherHosts(report)
                 ? CheckOutcome.warning("backups", new Finding(none, "start the voters with --backup-dir"))

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
+import dev.rollcall.registry.model.AgentTrust;
+import dev.rollcall.registry.model.JsonReader;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,12 +12,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the certificates of all ports, and those with which agents connect to members. */
 final class CertificateChecks {
     /** A certificate expires soon if less than this, and less than a third of its lifetime, is left. */
     private static final Duration WARNING = Duration.ofDays(30);
+
+    private static final int NAMED = 20;
 
     private record Problem(String text, String action) {}
 
@@ -42,11 +47,23 @@ final class CertificateChecks {
                 }
             });
         });
-        List<Finding> findings = new ArrayList<>();
-        problems.forEach((problem, places) -> findings.add(new Finding(
-                "certificate " + problem.text() + ": " + Diagnosis.names(places.stream()), problem.action())));
+        // Client agents are not asked, but their records tell.
+        for (JsonReader agent : report.running(true)) {
+            Instant end = AgentTrust.of(agent).expiring();
+            if (end != null) {
+                add(problems, expiry(end, report.time()), agent.text("id"));
+            }
+        }
+        List<Finding> findings = new ArrayList<>(LockoutChecks.lockouts(report));
+        problems.forEach((problem, places) ->
+                findings.add(new Finding("certificate " + problem.text() + ": " + some(places), problem.action())));
         String summary = firstEnd.equals(Instant.MAX) ? "TLS is not used" : "valid until " + day(firstEnd);
         return CheckOutcome.of("certificates", summary, findings);
+    }
+
+    private static String some(List<String> places) {
+        Stream<String> more = Stream.of((places.size() - NAMED) + " more").filter(text -> places.size() > NAMED);
+        return Diagnosis.names(Stream.concat(places.stream().limit(NAMED), more));
     }
 
     private static void add(Map<Problem, List<String>> problems, @Nullable Problem problem, String place) {

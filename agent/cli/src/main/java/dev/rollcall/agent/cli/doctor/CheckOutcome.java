@@ -39,7 +39,11 @@ public record CheckOutcome(String name, String summary, boolean skipped, List<Fi
     }
 
     static CheckOutcome warning(String name, Finding finding) {
-        return new CheckOutcome(name, "", false, List.of(finding), true);
+        return warnings(name, List.of(finding));
+    }
+
+    static CheckOutcome warnings(String name, List<Finding> findings) {
+        return new CheckOutcome(name, "", false, List.copyOf(findings), true);
     }
 
     static CheckOutcome skipped(String name, String reason) {

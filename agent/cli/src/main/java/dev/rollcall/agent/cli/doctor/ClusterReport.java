@@ -1,6 +1,7 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.JsonReader;
 import java.time.Instant;
 import java.util.HashSet;
@@ -86,6 +87,34 @@ record ClusterReport(
         return !member.responds()
                 && report(member) == null
                 && (open || member.leader() || connectedToLeader(member) != 1);
+    }
+
+    /** Whether a member responds to the agent that lists it, and this command only lacks the certificates to ask it too. */
+    boolean isUnexamined(ListedMember member) {
+        return member.responds()
+                && report(member) == null
+                && member.clientUrls().stream().anyMatch(this::lacksCertificates);
+    }
+
+    boolean lacksCertificates(String url) {
+        AgentReport agent = reports.get(StoreEndpoint.parse(url));
+        AgentReport.Failure failure = agent == null ? null : agent.failure();
+        return failure != null && failure.cause() == AgentReport.Cause.NO_CERTIFICATES;
+    }
+
+    /** Returns the listed agents that are alive: the client agents, or the members. */
+    List<JsonReader> running(boolean clients) {
+        return listed.stream()
+                .filter(agent -> agent.text("state").equals("alive"))
+                .filter(agent -> agent.text("role").equals("client") == clients)
+                .toList();
+    }
+
+    /** Whether the cluster has an authority of its own, or a voter has been started to create it. */
+    boolean hasAuthority() {
+        return listed.stream()
+                .filter(agent -> agent.text("state").equals("alive"))
+                .anyMatch(agent -> AgentTrust.of(agent).enrolled());
     }
 
     /** Returns 1 if the leader is connected to a member, 0 if it is not, and NaN if that is unknown. */

@@ -6,6 +6,7 @@ import dev.rollcall.agent.cli.http.HttpResult;
 import dev.rollcall.agent.cli.http.RegisteredNames;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.client.wire.Daemons;
+import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
@@ -61,8 +62,12 @@ final class Collector {
         this.api = api;
     }
 
-    /** Returns the state of the cluster to which these agents belong. */
-    ClusterReport collect(List<StoreEndpoint> endpoints) {
+    /**
+     * Returns the state of the cluster to which these agents belong.
+     *
+     * @param anonymous whether members that need certificates may stay unexamined
+     */
+    ClusterReport collect(List<StoreEndpoint> endpoints, boolean anonymous) {
         Map<StoreEndpoint, List<ListedMember>> lists = forEach(endpoints, this::members);
         List<ListedMember> members = mostInformative(lists);
         boolean leader = members.stream().anyMatch(ListedMember::leader);
@@ -74,8 +79,8 @@ final class Collector {
             member.urls().forEach(url -> urls.put(url, StoreEndpoint.parse(url)));
             member.clientUrls().forEach(url -> agents.add(StoreEndpoint.parse(url)));
         }
-        CompletableFuture<Map<StoreEndpoint, AgentReport>> reports =
-                run(() -> forEach(agents, agent -> report(agent, leader)));
+        CompletableFuture<Map<StoreEndpoint, AgentReport>> reports = run(() ->
+                forEach(agents, agent -> excused(report(agent, leader), anonymous && !endpoints.contains(agent))));
         CompletableFuture<List<JsonReader>> services = run(() -> services(endpoints));
         CompletableFuture<List<JsonReader>> events = run(() -> history(endpoints));
         CompletableFuture<List<JsonReader>> listed = run(() -> listed(endpoints, members));
@@ -102,6 +107,13 @@ final class Collector {
                                 path.endsWith("/split")
                                         ? "parts"
                                         : path.contains("all=true") ? "instances" : "services")));
+    }
+
+    private static AgentReport excused(AgentReport report, boolean anonymous) {
+        AgentReport.Failure failure = report.failure();
+        return anonymous && failure != null && failure.cause() == Cause.TLS
+                ? AgentReport.unreachable(Cause.NO_CERTIFICATES, failure.reason())
+                : report;
     }
 
     private List<ListedMember> mostInformative(Map<StoreEndpoint, List<ListedMember>> lists) {
@@ -133,7 +145,7 @@ final class Collector {
         return zones.size() == 1 && !zones.contains("") ? Optional.of(zones.get(0)) : Optional.empty();
     }
 
-    /** Returns all agents. Members that have not recorded their datacenter are asked for it. */
+    /** Returns all agents. Members without a record are asked for their datacenter and their trust. */
     List<JsonReader> listed(List<StoreEndpoint> endpoints, List<ListedMember> members) {
         List<JsonReader> agents = list(endpoints, "/v1/agents", "agents");
         Map<String, JsonReader> unknown = agents.stream()
@@ -144,6 +156,7 @@ final class Collector {
             JsonReader agent = unknown.get(self.text("id"));
             if (agent != null && self.has("datacenter")) {
                 agent.source().put("datacenter", self.text("datacenter"));
+                AgentTrust.of(self).addTo(agent.source());
             }
         }
         return agents;
@@ -262,8 +275,7 @@ final class Collector {
             JsonReader agent = self.json();
             AgentReport.Unready why = unready == null && leader ? withoutServices(endpoint, samples) : unready;
             String version = Builds.name(api.get(endpoint, "/version"), samples);
-            JsonReader xds = agent.has("xds") ? agent.child("xds") : null;
-            return new AgentReport(null, why, version, samples, clock, refusals(self), xds);
+            return new AgentReport(null, why, version, samples, clock, refusals(self), self.ok() ? agent : null);
         } catch (InvalidServiceException otherProgram) {
             return identify(api, endpoint);
         } catch (IOException e) {

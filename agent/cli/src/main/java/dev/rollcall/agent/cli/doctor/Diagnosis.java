@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Results of the checks that {@code rollcall doctor} runs on a cluster.
  *
  * @param agents the given agents, and those at the client URLs of the members
+ * @param hasAuthority whether the cluster has an authority of its own
  */
-public record Diagnosis(List<CheckOutcome> checks, Set<StoreEndpoint> agents) {
+public record Diagnosis(List<CheckOutcome> checks, Set<StoreEndpoint> agents, boolean hasAuthority) {
     /** The checks that need a running agent. */
     private static final List<Function<ClusterReport, CheckOutcome>> CHECKS = List.of(
             MemberChecks::leader,
@@ -32,10 +33,14 @@ public record Diagnosis(List<CheckOutcome> checks, Set<StoreEndpoint> agents) {
             ServiceChecks::services,
             ServiceChecks::registrations);
 
-    /** Examines the cluster to which these agents belong. */
-    public static Diagnosis of(AgentApi api, List<StoreEndpoint> endpoints) {
-        ClusterReport report = DataComparison.confirmed(() -> new Collector(api).collect(endpoints));
-        return new Diagnosis(checks(report), report.distinctAgents());
+    /**
+     * Examines the cluster to which these agents belong.
+     *
+     * @param anonymous whether members that need certificates may stay unexamined, because the command has none
+     */
+    public static Diagnosis of(AgentApi api, List<StoreEndpoint> endpoints, boolean anonymous) {
+        ClusterReport report = DataComparison.confirmed(() -> new Collector(api).collect(endpoints, anonymous));
+        return new Diagnosis(checks(report), report.distinctAgents(), report.hasAuthority());
     }
 
     /**
@@ -68,6 +73,8 @@ public record Diagnosis(List<CheckOutcome> checks, Set<StoreEndpoint> agents) {
         SiteChecks.sites(report).ifPresent(all::add);
         RuleChecks.rules(report).ifPresent(all::add);
         XdsChecks.xds(report).ifPresent(all::add);
+        AccessChecks.access(report).ifPresent(all::add);
+        AccessChecks.unexamined(report).ifPresent(all::add);
         return all;
     }
 

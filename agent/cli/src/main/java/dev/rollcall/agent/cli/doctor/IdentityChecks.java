@@ -24,6 +24,11 @@ public final class IdentityChecks {
         return host.getCopyMs() != 0 && nowMs - host.getCopyMs() < COPY_MS;
     }
 
+    /** The result for a command without the key of an operator. */
+    public static CheckOutcome unexamined() {
+        return CheckOutcome.skipped("identities", "only an operator can examine them: see 'rollcall login'");
+    }
+
     public static CheckOutcome identities(DescribeResponse cluster) {
         List<Finding> findings = new ArrayList<>();
         cluster.getEnrollmentsList().stream()

@@ -10,6 +10,7 @@ import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.CertificateAuthority;
 import dev.rollcall.agent.transport.tls.CertificateAuthority.Use;
 import dev.rollcall.agent.transport.tls.CertificateAuthority.Validity;
+import dev.rollcall.registry.model.AuthorityIds;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -36,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DiagnosisTest {
     private static final Instant NOW = Instant.parse("2026-12-21T03:00:00Z");
     private static final StoreEndpoint NOWHERE = new StoreEndpoint("127.0.0.1", 1);
-    private static final PortState OPEN = new PortState(null, true, null);
+    private static final PortState OPEN = new PortState(null, true, List.of());
 
     private final JsonArray members = new JsonArray();
     private final Map<Integer, Map<String, String>> metrics = new HashMap<>();
@@ -49,6 +50,8 @@ class DiagnosisTest {
     private final List<JsonObject> events = new ArrayList<>();
     private final List<JsonObject> listed = new ArrayList<>();
     private final JsonObject sites = new JsonObject();
+    private final JsonObject self = new JsonObject();
+    private AgentReport.Cause cause = AgentReport.Cause.OTHER;
 
     private Map<String, String> metricsOf(int member) {
         return metrics.computeIfAbsent(member, first -> new HashMap<>());
@@ -151,8 +154,8 @@ class DiagnosisTest {
                                     MetricSamples.parse(page.toString()),
                                     clocks.get(i),
                                     List.of(),
-                                    null)
-                            : AgentReport.unreachable(AgentReport.Cause.OTHER, failure));
+                                    new JsonReader(self))
+                            : AgentReport.unreachable(cause, failure));
         }
         List<ListedMember> list = ListedMember.parse(new HttpResult(200, members.encode()));
         StoreEndpoint given = new StoreEndpoint("10.0.0.1", 2379);
@@ -213,7 +216,8 @@ class DiagnosisTest {
                 MetricSamples.NONE,
                 null,
                 List.of(),
-                new JsonReader(JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last)));
+                new JsonReader(
+                        JsonObject.of("xds", JsonObject.of("streams", 1, "rejections", 2, "lastRejection", last))));
         CheckOutcome check = XdsChecks.xds(new ClusterReport(
                         NOW,
                         List.of(NOWHERE),
@@ -340,7 +344,7 @@ class DiagnosisTest {
     void stoppedMember() {
         member(3).putNull("term");
         failures.put(3, "cannot connect");
-        PortState closed = new PortState("connection refused", true, null);
+        PortState closed = new PortState("connection refused", true, List.of());
         ports.put(clientUrl(3), closed);
         ports.put(peerUrl(3), closed);
         metricsOf(1).put("etcd_network_active_peers{Local=\"a1\",Remote=\"a3\"}", "0");
@@ -365,7 +369,7 @@ class DiagnosisTest {
         member(1).put("leader", false);
         member(3).put("leader", true).putNull("term");
         failures.put(3, "cannot connect");
-        ports.put(clientUrl(3), new PortState("connection refused", true, null));
+        ports.put(clientUrl(3), new PortState("connection refused", true, List.of()));
         assertTrue(check("agents").mayBeTransient());
         assertContains(
                 "one more failure stops the cluster",
@@ -385,7 +389,7 @@ class DiagnosisTest {
     /** A firewall between operators and members is no problem if the leader is connected to the peer port. */
     @Test
     void closedPeerPort() {
-        ports.put(peerUrl(2), new PortState("connect timed out", true, null));
+        ports.put(peerUrl(2), new PortState("connect timed out", true, List.of()));
         assertEquals(List.of(), problems());
         metricsOf(1).put("etcd_network_active_peers{Local=\"a1\",Remote=\"a2\"}", "0");
         assertContains(
@@ -424,7 +428,7 @@ class DiagnosisTest {
     @Test
     void unknownHostName() {
         member(2).put("clientUrls", new JsonArray().add("http://n2.none:2379"));
-        ports.put("http://n2.none:2379", new PortState("the name n2.none does not resolve", false, null));
+        ports.put("http://n2.none:2379", new PortState("the name n2.none does not resolve", false, List.of()));
         assertContains(
                 "n2 advertises http://n2.none:2379: the name n2.none does not resolve", onlyProblem("addresses"));
     }
@@ -601,8 +605,137 @@ class DiagnosisTest {
         String pem = CertificateAuthority.create("test", validity)
                 .issue("x", Use.PEER, List.of("n1"), validity)
                 .certificate();
-        return new PortState(null, true, (X509Certificate) CertificateFactory.getInstance("X.509")
+        return new PortState(null, true, chain(pem));
+    }
+
+    private static List<X509Certificate> chain(String pem) throws Exception {
+        return List.of((X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(pem.getBytes(StandardCharsets.US_ASCII))));
+    }
+
+    /** An authority with a certificate that it has issued. All have the same name, as those of {@code certs init}. */
+    private record Outside(List<String> ids, List<X509Certificate> issued) {
+        static Outside create() throws Exception {
+            Validity validity = new Validity(NOW.minus(Duration.ofDays(1)), NOW.plus(Duration.ofDays(365)));
+            CertificateAuthority authority = CertificateAuthority.create("ca", validity);
+            return new Outside(
+                    AuthorityIds.ofTrusted(chain(authority.pem().certificate())),
+                    chain(authority
+                            .issue(null, Use.PEER, List.of("n1"), validity)
+                            .certificate()));
+        }
+    }
+
+    /** Returns the field {@code trust} in the record of an agent. */
+    private JsonObject trustOf(String id) {
+        JsonObject agent = listed.stream()
+                .filter(each -> each.getString("id").equals(id))
+                .findFirst()
+                .orElseThrow();
+        return agent.put("datacenter", "")
+                .put("trust", agent.getJsonObject("trust", new JsonObject()))
+                .getJsonObject("trust");
+    }
+
+    @Test
+    void agentThatHasMissedChangeOfAuthority() throws Exception {
+        Outside old = Outside.create();
+        Outside next = Outside.create();
+        List<String> both = List.of(old.ids().get(0), next.ids().get(0));
+        list("app", "client", "0.1.0", "alive");
+        trustOf("app").put("servers", old.ids()).put("chain", AuthorityIds.ofChain(old.issued()));
+        trustOf("n2").put("clients", both);
+        ports.put(clientUrl(1), new PortState(null, true, old.issued()));
+        assertEquals(List.of(), problems());
+
+        ports.put(clientUrl(2), new PortState(null, true, next.issued()));
+        assertContains(
+                "app will be locked out at the next connection, for lack of the authority of the certificate of n2 ->",
+                onlyProblem("certificates"));
+        assertTrue(fails());
+        trustOf("app").put("servers", both);
+        assertEquals(List.of(), problems());
+
+        trustOf("n2").put("clients", next.ids());
+        assertContains(
+                "app will be locked out at the next connection, for a client certificate of an authority unknown to n2 ->",
+                onlyProblem("certificates"));
+        trustOf("app").put("chain", AuthorityIds.ofChain(next.issued()));
+        assertEquals(List.of(), problems());
+
+        ports.put(peerUrl(1), new PortState(null, true, next.issued()));
+        trustOf("n3").put("peers", old.ids());
+        assertContains("n3 will refuse the next connection between members", onlyProblem("certificates"));
+    }
+
+    @Test
+    void pinnedCertificateAndUnknownAuthoritiesAreNoLockout() throws Exception {
+        Outside outside = Outside.create();
+        ports.put(clientUrl(1), new PortState(null, true, outside.issued()));
+        list("app", "client", "0.1.0", "alive");
+        for (Object servers : List.of(AuthorityIds.ofTrusted(outside.issued()), List.of(), List.of("no id"), 7)) {
+            trustOf("app").put("servers", servers);
+            assertEquals(List.of(), problems(), servers::toString);
+        }
+    }
+
+    @Test
+    void thousandsOfOutdatedAgentsMakeShortFindings() throws Exception {
+        ports.put(clientUrl(1), new PortState(null, true, Outside.create().issued()));
+        List<String> old = Outside.create().ids();
+        for (int i = 0; i < 2_000; i++) {
+            list("app" + i, "client", "0.1.0", "alive");
+            trustOf("app" + i).put("servers", old).put("expiring", "2026-12-24T00:00:00Z");
+        }
+        List<String> all = problems();
+        assertEquals(2, all.size());
+        assertContains("app4 and 1995 more will be locked out", all.get(0));
+        assertContains("certificate expires on 2026-12-24: app0, ", all.get(1));
+        assertContains("app19 and 1980 more ->", all.get(1));
+    }
+
+    @Test
+    void openClusterIsWarning() {
+        self.put("authentication", false);
+        assertEquals(List.of(), problems());
+        self.put("open", JsonArray.of("http://0.0.0.0:2379"));
+        assertContains("the cluster is open: any host that reaches http://0.0.0.0:2379 of n1, ", onlyProblem("access"));
+        assertFalse(fails());
+    }
+
+    @Test
+    void unfinishedMoveNamesNextStep() {
+        self.put("authentication", false);
+        list("app", "client", "0.1.0", "alive");
+        List.of("n1", "n2", "n3").forEach(this::trustOf);
+        trustOf("n1").put("enrolled", true).put("insecure", true);
+        assertContains("-> restart n2 and n3 with --init", onlyProblem("access"));
+        trustOf("n2").put("enrolled", true).put("outside", true);
+        trustOf("n3").put("enrolled", true);
+        assertContains(
+                "n1 has --insecure; n2 has outside certificates; authentication is off -> restart app with an invitation",
+                onlyProblem("access"));
+        trustOf("app").put("enrolled", true);
+        assertContains("then restart n1 and n2 without --insecure", onlyProblem("access"));
+        trustOf("n1").remove("insecure");
+        trustOf("n2").remove("outside");
+        assertContains("authentication is off -> run 'rollcall auth init'", onlyProblem("access"));
+        assertFalse(fails());
+        self.put("authentication", true);
+        assertEquals(List.of(), problems());
+    }
+
+    @Test
+    void memberThatNeedsCertificatesIsUnexaminedUnlessItIsSilent() {
+        metricsOf(1).keySet().removeIf(name -> name.startsWith("rollcall_backup"));
+        cause = AgentReport.Cause.NO_CERTIFICATES;
+        failures.put(2, "TLS: unknown authority");
+        assertEquals(List.of(), problems());
+        assertContains(
+                "backups of n2 need --cacert",
+                AccessChecks.unexamined(report()).orElseThrow().summary());
+        member(2).remove("term");
+        assertTrue(fails());
     }
 
     @Test
@@ -776,7 +909,7 @@ class DiagnosisTest {
     @Test
     void saysNothingOfServicesOfAnotherProgram() {
         AgentApi other = (endpoint, path) -> new HttpResult(200, "[{\"id\":7}]");
-        List<CheckOutcome> checks = Diagnosis.of(other, List.of(NOWHERE)).checks();
+        List<CheckOutcome> checks = Diagnosis.of(other, List.of(NOWHERE), false).checks();
         assertEquals(1, checks.size());
         assertEquals(
                 NOWHERE + " is not an agent of Rollcall",
@@ -801,7 +934,7 @@ class DiagnosisTest {
         AgentApi agent = (endpoint, path) -> new HttpResult(200, responses.getOrDefault(path, ""));
         assertContains(
                 beginning + "o-1 of orders, check http://h/?(hidden) is critical: refused",
-                Diagnosis.of(agent, List.of(NOWHERE)).checks().toString());
+                Diagnosis.of(agent, List.of(NOWHERE), false).checks().toString());
     }
 
     @Test
