@@ -56,6 +56,9 @@ public final class ClusterVerifier extends X509ExtendedTrustManager {
         if (tls.outsideKeys().contains(HolderKey.fingerprint(chain[0]))) {
             return;
         }
+        if (tls.authorities().isEmpty()) {
+            throw new CertificateException("this host has not joined yet, so it knows no authority");
+        }
         int trusted = 1;
         while (trusted < chain.length && !tls.authorities().contains(HolderKey.fingerprint(chain[trusted]))) {
             trusted++;

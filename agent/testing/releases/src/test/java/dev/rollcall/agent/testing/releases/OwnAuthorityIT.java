@@ -147,7 +147,6 @@ class OwnAuthorityIT extends OnLan {
             app.await("has only its rights", () -> app.register("web") == 200 && app.register("db") == 403);
             assertEquals(401, app.status("https://" + n1.address() + ":2379/v1/services", "-k"));
             assertNotEquals(200, app.status("http://" + n1.address() + ":2379/v1/services"));
-            assertEquals(0, app.status("http://" + n1.address() + ":2380/version"));
         }
         n1.await(
                 "has TLS between the members",

@@ -126,16 +126,7 @@ class CertificateLifeIT extends OnLan {
                                         "" + n1.identity("ca.crt"))
                                 == 0);
         assertFalse(n1.post("/v3/cluster/member/list", "{}").contains("n3"));
-        assertEquals(
-                0,
-                voters.get(2)
-                        .status(
-                                "https://" + n1.address() + ":2380/version",
-                                "-k",
-                                "--cert",
-                                "" + voters.get(2).identity("own.crt"),
-                                "--key",
-                                "" + voters.get(2).identity("own.key")));
+        voters.get(2).awaitRefusalAsPeer(n1, "voter:n3", voters.get(2).keyOptions());
         assertEquals(Set.of(other.address()), other.addresses("web"));
 
         pc.rollcall("drain", "web/other", "--reason", "upgrade");

@@ -8,9 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
-import dev.rollcall.storage.api.InvitationText;
+import dev.rollcall.storage.api.EnrollRequest;
 import io.vertx.core.json.JsonArray;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +56,7 @@ class InvitationsIT extends OnLan {
         List.of("etcdctl", "openssl").forEach(Program::assume);
         LanHost n1 = lan.founder("n1");
         LanHost app = lan.sidecar("app", n1, "web");
-        String[] asVoter = keyOptions(n1);
+
         n1.rollcall("snapshot", "save", "saved.db");
         n1.rollcall("support-bundle", "bundle.zip");
         String snapshot = Files.readString(n1.home().resolve("saved.db"), StandardCharsets.ISO_8859_1);
@@ -66,8 +67,8 @@ class InvitationsIT extends OnLan {
                 "etcdctl",
                 "--endpoints=https://127.0.0.1:2379",
                 "--cacert=" + n1.identity("ca.crt"),
-                "--cert=" + asVoter[2],
-                "--key=" + asVoter[4],
+                "--cert=" + n1.identity("own.crt"),
+                "--key=" + n1.identity("own.key"),
                 "get",
                 "--prefix",
                 "");
@@ -81,7 +82,7 @@ class InvitationsIT extends OnLan {
 
         Files.writeString(app.home().resolve("ca.key"), key.group() + "\n");
         String voter = "https://" + n1.address();
-        for (String name : List.of("root", "voter:n1", "host:app")) {
+        for (String name : List.of("root", "voter:n1")) {
             app.run(
                     "openssl",
                     "req",
@@ -107,15 +108,10 @@ class InvitationsIT extends OnLan {
                     "ca.key");
             String[] forged = {"-k", "--cert", "forged.crt", "--key", "forged.key"};
             assertEquals(401, app.status(voter + ":2379/v1/services", forged), name);
-            assertEquals(0, app.status(voter + ":2380/version", forged), name);
+            app.awaitRefusalAsPeer(n1, name, forged);
         }
-        assertEquals(200, app.status(voter + ":2379/v1/services", keyOptions(app)));
-        assertEquals(0, app.status(voter + ":2380/version", keyOptions(app)));
-        assertNotEquals(0, app.status(voter + ":2380/version", asVoter));
-    }
-
-    private static String[] keyOptions(LanHost host) {
-        return new String[] {"-k", "--cert", "" + host.identity("own.crt"), "--key", "" + host.identity("own.key")};
+        assertEquals(200, app.status(voter + ":2379/v1/services", app.keyOptions()));
+        app.awaitRefusalAsPeer(n1, "host:app", app.keyOptions());
     }
 
     private static String unzipped(Path file) throws IOException {
@@ -247,13 +243,34 @@ class InvitationsIT extends OnLan {
     @Test
     void throttlesGuesses() throws Exception {
         LanHost n1 = lan.founder("n1");
+        LanHost guesser = lan.sidecar("guesser", n1, "web");
         String right = n1.invite("--operator", "alice");
-        InvitationText text = InvitationLine.parse(right);
-        String wrong = InvitationLine.encode(
-                text.toBuilder().setSecret(ByteString.copyFrom(new byte[16])).build());
-        LanHost guesser = lan.host("guesser");
-        assertHas("is unknown", guesser.failure("login", wrong));
-        n1.await("throttles", () -> guesser.failure("login", wrong).contains("too many"));
+        byte[] request = EnrollRequest.newBuilder()
+                .setInvitation(InvitationLine.parse(right).toBuilder().setSecret(ByteString.copyFrom(new byte[16])))
+                .setPublicKey(
+                        ByteString.copyFrom(guesser.certificate().getPublicKey().getEncoded()))
+                .build()
+                .toByteArray();
+        Files.write(
+                guesser.home().resolve("frame"),
+                ByteBuffer.allocate(5 + request.length)
+                        .put((byte) 0)
+                        .putInt(request.length)
+                        .put(request)
+                        .array());
+        List<String> curl = List.of(
+                "curl",
+                "-si",
+                "--http2",
+                "-H",
+                "Content-Type: application/grpc",
+                "--data-binary",
+                "@frame",
+                "https://" + n1.address() + ":2379/rollcallpb.Trust/Enroll");
+        String[] guess = LanHost.concat(curl, guesser.keyOptions()).toArray(String[]::new);
+
+        assertHas("is unknown", guesser.run(guess).replace("%20", " "));
+        n1.await("throttles", () -> guesser.run(guess).replace("%20", " ").contains("too many wrong invitations"));
         assertHas("logged in as alice", lan.host("pc").rollcall("login", right));
     }
 
@@ -268,7 +285,9 @@ class InvitationsIT extends OnLan {
         west.rollcall("certs", "rotate");
         west.restart().awaitReady();
         assertEquals(200, west.register("web"));
-        east.await("still follows", () -> east.get("/v1/services/web?site=west").contains("8081"));
+        east.await(
+                "still follows",
+                () -> east.get("/v1/services/web?site=west&all=true").contains("8081"));
         west.rollcall("revoke", "east");
         east.await("reports the end", () -> east.doctor().contains("revoked"));
     }

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -240,6 +241,22 @@ public final class LanHost {
         List<String> curl = List.of("curl", "-s", "-m", "30", "-o", "/dev/null", "-w", "%{http_code}", url);
         return Integer.parseInt(
                 attempt(concat(curl, options).toArray(String[]::new)).output());
+    }
+
+    /** Connects to the peer port of a voter, and waits until that has refused the certificate with this name. */
+    public void awaitRefusalAsPeer(LanHost voter, String commonName, String... keyOptions)
+            throws IOException, InterruptedException {
+        status("https://" + voter.address + ":2380", keyOptions);
+        String refusal =
+                "rejected connection on peer endpoint from %s:\\d+: the key of CN=%s\\b.* is not that of a voter";
+        Pattern line = Pattern.compile(refusal.formatted(address, commonName));
+        voter.await(
+                "refuses " + commonName, () -> line.matcher(voter.agent.log()).find());
+    }
+
+    /** The options with which curl presents the key of this host's agent. */
+    public String[] keyOptions() {
+        return new String[] {"-k", "--cert", "" + identity("own.crt"), "--key", "" + identity("own.key")};
     }
 
     public String get(String path) throws IOException, InterruptedException {
