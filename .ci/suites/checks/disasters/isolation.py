@@ -67,7 +67,7 @@ def send(address: str, port: int, path: str, method: str = "GET", body: object =
 
 def start_agent(host: Host, voter: Host, *flags: str) -> None:
     role = f"--initial-cluster={host.name}=http://{host.address}:2380" if host is voter else f"--join={voter.address}:2379"
-    host.start("agent", ROLLCALL, "agent", f"--name={host.name}", "--listen-client-urls=http://0.0.0.0:2379", role, *flags)
+    host.start("agent", ROLLCALL, "agent", f"--name={host.name}", "--listen-client-urls=http://0.0.0.0:2379", "--insecure", role, *flags)
 
 
 def endpoints(agent: Host, target: str) -> list[dict[str, Any]]:

@@ -41,6 +41,8 @@ class Rollcall(Agents):
             flags += [f"--join={self._urls(node.site)}"]
         if self.layout.secure:
             flags += [f"--certs-dir={home}/certs"]
+        elif node.voter:
+            flags += ["--insecure"]
         if self.layout.secure and not node.voter:
             user = "web" if node.serves else "gateway"
             flags += [f"--listen-client-urls=http://127.0.0.1:{self.port}", f"--agent-user={user}",

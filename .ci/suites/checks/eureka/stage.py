@@ -92,7 +92,7 @@ class Stage:
 
     def _start_agent(self, name: str, *flags: str) -> Server:
         host = self.network.hosts[name]
-        host.start("agent", self._rollcall, "agent", f"--name={name}", f"--listen-client-urls=http://0.0.0.0:{AGENT_PORT}",
+        host.start("agent", self._rollcall, "agent", f"--name={name}", f"--listen-client-urls=http://0.0.0.0:{AGENT_PORT}", "--insecure",
                    *(flags or [f"--initial-cluster={name}=http://{host.address}:2380"]))
         self.network.until(f"the agent {name} is ready", partial(send, host.address, AGENT_PORT, "/readyz"))
         return Server(host, AGENT_PORT)

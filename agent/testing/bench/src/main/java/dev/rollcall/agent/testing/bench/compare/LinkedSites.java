@@ -87,6 +87,7 @@ final class LinkedSites implements AutoCloseable {
                 "--data-dir=" + directory.resolve(host),
                 "--datacenter=" + siteOf(host),
                 "--listen-client-urls=" + url,
+                "--insecure",
                 host.equals(SIDECAR) ? "--join=" + EAST + ":" + ROLLCALL : "--advertise-client-urls=" + url);
         return start(host, ROLLCALL, rollcall.command(flags), "/readyz");
     }
