@@ -1,5 +1,10 @@
 package dev.rollcall.agent.cli;
 
+import dev.rollcall.agent.storeclient.identity.InvitationLine;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.storage.api.HolderKind;
+import dev.rollcall.storage.api.InvitationText;
+import java.io.IOException;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.ProcessRegistration;
@@ -35,16 +40,22 @@ import picocli.CommandLine.ParseResult;
         },
         footer = {"", "Example: rollcall run --service web --service-port 8080 -- ./server --port 8080"})
 final class RunCommand extends LastingCommand {
-    private static final List<String> OF_OWN_AGENT = List.of("--join", "--name", "--data-dir", "--listen-client-urls");
+    private static final List<String> OF_OWN_AGENT = List.of("--join", "--join-file", "--name", "--data-dir", "--listen-client-urls");
 
     @Mixin
     private ServiceOptions service = new ServiceOptions();
 
     @Option(
             names = "--join",
-            paramLabel = "HOST:PORT,..",
-            description = "starts an agent that connects to these members (default: $ROLLCALL_JOIN)")
+            paramLabel = "INVITATION|HOST:PORT,..",
+            description = "starts an agent that joins with this invitation, or connects to these members (default: $ROLLCALL_JOIN)")
     private @Nullable String join;
+
+    @Option(
+            names = "--join-file",
+            paramLabel = "FILE",
+            description = "the same with the invitation in a file (default: $ROLLCALL_JOIN_FILE)")
+    private @Nullable String joinFile;
 
     @Option(names = "--name", paramLabel = "NAME", description = "name of that agent (default: HOST-SERVICE-PORT)")
     private @Nullable String agentName;
@@ -52,7 +63,7 @@ final class RunCommand extends LastingCommand {
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "directory of that agent (default: a temporary one)")
+            description = "directory of that agent (default: with an invitation, one in ~/.local/state/rollcall; else a temporary one)")
     private @Nullable String dataDirectory;
 
     @Option(names = "--listen-client-urls", paramLabel = "URL,..", description = "ports of that agent (default: none)")
@@ -79,9 +90,12 @@ final class RunCommand extends LastingCommand {
             throw usage("the command is missing: write it after --");
         }
         List<String> agentFlags = words.subList(0, words.size() - command.size());
-        String members = parsed.hasMatchedOption("--endpoints") ? join : orVariable(join, "ROLLCALL_JOIN");
-        ProcessRegistration registration =
-                members == null ? local(parsed, agentFlags) : own(parsed, members, agentFlags);
+        boolean variables = !parsed.hasMatchedOption("--endpoints");
+        String members = variables ? orVariable(join, "ROLLCALL_JOIN") : join;
+        String file = variables ? orVariable(joinFile, "ROLLCALL_JOIN_FILE") : joinFile;
+        ProcessRegistration registration = members == null && file == null
+                ? local(parsed, agentFlags)
+                : own(parsed, cluster(members, file), agentFlags);
         try {
             return new Supervisor(registration, this::report).run(command);
         } catch (CompletionException e) {
@@ -113,8 +127,31 @@ final class RunCommand extends LastingCommand {
         }));
     }
 
-    private ProcessRegistration own(ParseResult parsed, String members, List<String> agentFlags) {
-        List<String> flags = new ArrayList<>(List.of("--join=" + members));
+    private OwnAgent.Join cluster(@Nullable String members, @Nullable String file) {
+        List<String> parts = new ArrayList<>(members == null ? List.of() : List.of(members.split(",", -1)));
+        boolean invited = file != null || parts.stream().anyMatch(InvitationLine::isOne);
+        parts.replaceAll(part -> InvitationLine.isOne(part) ? invitationOfHost("--join: ", part) : part);
+        if (file != null) {
+            try {
+                Path path = Path.of(file);
+                parts.add(invitationOfHost("--join-file: ", TextFile.decode(path, TextFile.bytes(path, 1))));
+            } catch (IOException e) {
+                throw usage("--join-file: " + e.getMessage());
+            }
+        }
+        return new OwnAgent.Join(String.join(",", parts), invited);
+    }
+
+    private String invitationOfHost(String option, String text) {
+        InvitationText invitation = parse(option, () -> InvitationLine.parse(text));
+        refuseIf(
+                invitation.getKind() != HolderKind.HOST,
+                option + "this invitation is not for the agent of a command: use one of 'rollcall invite --services NAME'");
+        return InvitationLine.encode(invitation);
+    }
+
+    private ProcessRegistration own(ParseResult parsed, OwnAgent.Join cluster, List<String> agentFlags) {
+        List<String> flags = new ArrayList<>();
         // An agent without a name has that of its host, which other agents of this host would share.
         String name = orVariable(agentName, "ROLLCALL_NAME");
         flags.add("--name=" + (name != null ? name : HostName.of(Map.of()) + "-" + parse("", service::id)));
@@ -123,10 +160,10 @@ final class RunCommand extends LastingCommand {
             if (ofService.findOption(option.longestName()) != null) {
                 option.originalStringValues().forEach(value -> flags.add(option.longestName() + "=" + value));
             } else if (!OF_OWN_AGENT.contains(option.longestName())) {
-                throw usage(option.longestName() + " contradicts --join: an agent takes --certs-dir and --agent-user");
+                throw usage(option.longestName() + " contradicts --join: an agent takes --certs-dir and --agent-user, or an invitation");
             }
         }
-        for (String refused : List.of("role", "config-file", "help", "version")) {
+        for (String refused : List.of("role", "init", "config-file", "help", "version")) {
             refuseIf(has(agentFlags, refused), "--" + refused + " is not for the agent of a command");
         }
         if (!has(agentFlags, "log-level") && orVariable(null, "ROLLCALL_LOG_LEVEL") == null) {
@@ -135,7 +172,7 @@ final class RunCommand extends LastingCommand {
         flags.addAll(agentFlags);
         String directory = orVariable(dataDirectory, "ROLLCALL_DATA_DIR");
         String urls = orVariable(listenUrls, "ROLLCALL_LISTEN_CLIENT_URLS");
-        return new OwnAgent(flags, directory == null ? null : Path.of(directory), urls, this::report);
+        return new OwnAgent(cluster, flags, directory == null ? null : Path.of(directory), urls, this::report);
     }
 
     private static boolean has(List<String> flags, String name) {

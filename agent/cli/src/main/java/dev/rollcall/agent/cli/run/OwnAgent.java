@@ -49,6 +49,15 @@ public final class OwnAgent implements ProcessRegistration {
         }
     }
 
+    /**
+     * The cluster of the agent.
+     *
+     * @param value of {@code --join}
+     * @param invited whether it contains an invitation, which the list of processes must not show
+     */
+    public record Join(String value, boolean invited) {}
+
+    private final Join join;
     private final List<String> flags;
     private final @Nullable Path dataDirectory;
     private final @Nullable String listenUrls;
@@ -59,11 +68,12 @@ public final class OwnAgent implements ProcessRegistration {
     private @Nullable ChildProcess agent;
 
     /**
-     * @param dataDirectory null for a temporary one
+     * @param dataDirectory null for a temporary one; with an invitation, for the default one, where the key outlasts the command
      * @param listenUrls null for no port
      */
     public OwnAgent(
-            List<String> flags, @Nullable Path dataDirectory, @Nullable String listenUrls, Consumer<String> report) {
+            Join join, List<String> flags, @Nullable Path dataDirectory, @Nullable String listenUrls, Consumer<String> report) {
+        this.join = join;
         this.flags = flags;
         this.dataDirectory = dataDirectory;
         this.listenUrls = listenUrls;
@@ -169,7 +179,13 @@ public final class OwnAgent implements ProcessRegistration {
             urls.add("unix://" + socket);
         }
         List<String> command = new ArrayList<>(Launcher.rollcall());
-        command.addAll(List.of("agent", "--role=client", "--data-dir=" + directory));
+        command.addAll(List.of("agent", "--role=client"));
+        if (dataDirectory != null || !join.invited()) {
+            command.add("--data-dir=" + directory);
+        }
+        if (!join.invited()) {
+            command.add("--join=" + join.value());
+        }
         if (!urls.isEmpty()) {
             command.add("--listen-client-urls=" + String.join(",", urls));
         }
@@ -177,6 +193,10 @@ public final class OwnAgent implements ProcessRegistration {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO().redirectInput(new File("/dev/null"));
         // systemd expects the notifications of the command.
         builder.environment().remove("NOTIFY_SOCKET");
+        if (join.invited()) {
+            builder.environment().remove("ROLLCALL_JOIN_FILE");
+            builder.environment().put("ROLLCALL_JOIN", join.value());
+        }
         ChildProcess started = ChildProcess.start(builder);
         agent = started;
         if (stop.getCount() == 0) {
