@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigLoaderTest {
     private static final Map<String, String> HOST = Map.of("HOSTNAME", "box-7");
+    private static final Map<String, String> OPEN_HOST = Map.of("HOSTNAME", "box-7", "ROLLCALL_INSECURE", "true");
 
     /** The command line from etcd's tutorial for three members. */
     private static final String ETCD_FLAGS =
@@ -74,7 +75,7 @@ class ConfigLoaderTest {
 
     @Test
     void acceptsEtcdCommandLine() throws ConfigException {
-        AgentConfig config = load(ETCD_FLAGS, HOST);
+        AgentConfig config = load(ETCD_FLAGS, OPEN_HOST);
         assertEquals("n1", config.identity().name());
         assertEquals("n1", config.identity().agentId());
         assertEquals(Path.of("/var/lib/etcd"), config.storage().dataDir());
@@ -266,7 +267,7 @@ class ConfigLoaderTest {
     @Test
     void listensOnUnixSocketWithoutAdvertisingIt() throws ConfigException {
         AgentConfig config =
-                load("--listen-client-urls unix:///run/s,http://a:1 --advertise-client-urls unix:///run/s", HOST);
+                load("--listen-client-urls unix:///run/s,http://a:1 --advertise-client-urls unix:///run/s", OPEN_HOST);
         assertEquals(
                 List.of(new UnixSocketUrl("/run/s", false)), config.listen().clientSockets());
         assertEquals(List.of(new HttpUrl("a", 1)), config.listen().clientUrls());
@@ -286,7 +287,7 @@ class ConfigLoaderTest {
 
     @Test
     void autoRoleOnlyJoinsClusters() throws ConfigException {
-        String auto = "--role auto --join n1:2379 --data-dir d";
+        String auto = "--role auto --join n1:2379 --data-dir d --insecure";
         AgentConfig config = load(auto, Map.of("HOSTNAME", "pod-3"));
         assertEquals("pod-3", config.identity().name());
         assertTrue(config.cluster().bootstrap().existing());
@@ -303,10 +304,10 @@ class ConfigLoaderTest {
                 new MemberConfig.Voters(3, Duration.ofMinutes(10)),
                 load("", HOST).cluster().voters());
         String listed = "--name a --initial-cluster a=http://a:1";
-        assertEquals(0, load(listed, HOST).cluster().voters().count());
+        assertEquals(0, load(listed, OPEN_HOST).cluster().voters().count());
         assertEquals(
                 new MemberConfig.Voters(5, Duration.ofSeconds(90)),
-                load(listed + " --voters 5 --replace-dead-after 1m30s", HOST)
+                load(listed + " --voters 5 --replace-dead-after 1m30s", OPEN_HOST)
                         .cluster()
                         .voters());
         assertTrue(refused("--voters 4", HOST).contains("use an odd number"));
@@ -315,14 +316,14 @@ class ConfigLoaderTest {
 
     @Test
     void voterOnWildcardAddressAdvertisesNoUrl() throws ConfigException {
-        AgentConfig config = load("--listen-client-urls http://0.0.0.0:2379 --service web --service-port 80", HOST);
+        AgentConfig config = load("--listen-client-urls http://0.0.0.0:2379 --service web --service-port 80", OPEN_HOST);
         assertEquals(List.of(), config.listen().advertiseClientUrls());
         assertNull(config.discovery().services().get(0).address(), "detected at runtime");
     }
 
     @Test
     void loopbackUrlBesideWildcardIsNotAdvertised() throws ConfigException {
-        AgentConfig config = load("--listen-client-urls http://0.0.0.0:2379,http://127.0.0.1:8500", HOST);
+        AgentConfig config = load("--listen-client-urls http://0.0.0.0:2379,http://127.0.0.1:8500", OPEN_HOST);
         assertEquals(List.of(), config.listen().advertiseClientUrls());
     }
 
@@ -350,14 +351,14 @@ class ConfigLoaderTest {
 
     @Test
     void clientOnWildcardAddressAdvertisesNoUrl() throws ConfigException {
-        AgentConfig config = load("--join [::1]:2379 --listen-client-urls http://0.0.0.0:2379", HOST);
+        AgentConfig config = load("--join [::1]:2379 --listen-client-urls http://0.0.0.0:2379", OPEN_HOST);
         assertEquals(List.of("[::1]:2379"), config.cluster().join());
         assertEquals(List.of(), config.listen().advertiseClientUrls());
     }
 
     @Test
     void peerUrlsDefaultToInitialCluster() throws ConfigException {
-        AgentConfig config = load("--name b --initial-cluster a=http://a:1,b=http://b:1,b=http://b:2", HOST);
+        AgentConfig config = load("--name b --initial-cluster a=http://a:1,b=http://b:1,b=http://b:2", OPEN_HOST);
         assertEquals(
                 List.of(new HttpUrl("b", 1), new HttpUrl("b", 2)),
                 config.cluster().bootstrap().initialAdvertisePeerUrls());

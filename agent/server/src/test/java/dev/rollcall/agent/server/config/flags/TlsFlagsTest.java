@@ -71,7 +71,7 @@ class TlsFlagsTest {
     void acceptsHttpAndHttpsAtTheSameAddress() throws ConfigException {
         assertEquals(
                 List.of(new HttpUrl("a", 1, true), new HttpUrl("a", 1)),
-                load(CLIENT.replace("https://a:1", "https://a:1,http://a:1"))
+                load(CLIENT.replace("https://a:1", "https://a:1,http://a:1") + " --insecure")
                         .listen()
                         .clientUrls());
     }
@@ -145,7 +145,7 @@ class TlsFlagsTest {
         assertEquals(
                 List.of("http://a:1" + warning, "http://a:3" + warning),
                 load(CLIENT.replace("https://a:1", "https://a:1,http://a:1")
-                                + " --trusted-ca-file DIR/ca.crt --listen-client-http-urls http://a:3")
+                                + " --trusted-ca-file DIR/ca.crt --listen-client-http-urls http://a:3 --insecure")
                         .log()
                         .warnings()
                         .stream()

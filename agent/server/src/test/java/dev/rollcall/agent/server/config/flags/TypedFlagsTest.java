@@ -175,14 +175,14 @@ class TypedFlagsTest {
         assertEquals(2, config.discovery().dns().listen().size());
         assertEquals(2, config.discovery().dns().recursors().size());
         assertEquals(List.of(), config.log().warnings());
-        AgentConfig etcd = load("--listen-client-urls http://a:1 --listen-client-urls http://b:1");
+        AgentConfig etcd = load("--listen-client-urls http://a:1 --listen-client-urls http://b:1 --insecure");
         assertEquals(
                 List.of(new HttpUrl("a", 1), new HttpUrl("b", 1)), etcd.listen().clientUrls());
     }
 
     @Test
     void laterAddressReplacesOneThatCannotBeUsedWithIt() throws ConfigException {
-        AgentConfig config = load("--listen-client-urls http://a:1,http://a:2 --listen-client-urls http://0.0.0.0:1");
+        AgentConfig config = load("--listen-client-urls http://a:1,http://a:2 --listen-client-urls http://0.0.0.0:1 --insecure");
         assertEquals(
                 List.of(new HttpUrl("a", 2), new HttpUrl("0.0.0.0", 1)),
                 config.listen().clientUrls());

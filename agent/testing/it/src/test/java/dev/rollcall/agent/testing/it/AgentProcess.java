@@ -1,5 +1,7 @@
 package dev.rollcall.agent.testing.it;
 
+import dev.rollcall.agent.transport.net.HostAddress;
+import java.util.regex.Pattern;
 import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,12 +18,21 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** An agent in its own operating system process, which can be started, stopped and killed repeatedly. */
+/**
+ * An agent in its own operating system process, which can be started, stopped and killed repeatedly.
+ *
+ * <p>If its arguments have a listener beyond loopback without TLS, it gets {@code ROLLCALL_INSECURE}, which the last release
+ * tolerates. The argument {@code --insecure=false} prevents that. No other agent gets it.
+ */
 public final class AgentProcess implements AutoCloseable {
     public static final List<String> JAVA = List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1");
+
+    private static final Pattern LISTENERS =
+            Pattern.compile("--(?:listen-(?:client|client-http|peer)-urls|initial-advertise-peer-urls|initial-cluster)[= ](\\S+)");
+    private static final Pattern WITHOUT_TLS = Pattern.compile("http://\\[?([^\\],]+)]?:\\d+");
 
     private final String name;
     private final Path directory;
@@ -129,6 +140,9 @@ public final class AgentProcess implements AutoCloseable {
         Map<String, String> variables = new HashMap<>(environment);
         variables.putIfAbsent(
                 "XDG_STATE_HOME", directory.toAbsolutePath().resolve(".state").toString());
+        if (isOpen() && arguments("--insecure(=.*)?").isEmpty()) {
+            variables.putIfAbsent("ROLLCALL_INSECURE", "true");
+        }
         if (isNative(Path.of(jar)) && !onJvm) {
             command.addAll(List.of(NativeExecutable.path().toString(), "agent"));
             variables.putIfAbsent("ROLLCALL_JAVA_OPTS", NativeExecutable.withEqualHeap(String.join(" ", jvm)));
@@ -150,6 +164,14 @@ public final class AgentProcess implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private boolean isOpen() {
+        return LISTENERS
+                .matcher(String.join(" ", arguments))
+                .results()
+                .flatMap(flag -> WITHOUT_TLS.matcher(flag.group(1)).results())
+                .anyMatch(url -> !HostAddress.isLoopback(url.group(1)));
     }
 
     /** Sends SIGKILL, so that nothing is flushed and no peer is notified. */

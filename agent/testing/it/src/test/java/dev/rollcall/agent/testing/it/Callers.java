@@ -1,5 +1,14 @@
 package dev.rollcall.agent.testing.it;
 
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.channel.GrpcChannel;
+import dev.rollcall.agent.transport.channel.GrpcClient;
+import dev.rollcall.agent.transport.channel.ResponseListener;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Headers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.transport.net.HostAddress;
@@ -34,22 +43,29 @@ public final class Callers {
     public static final String REMOTE = HostAddress.primary().orElseThrow();
 
     private final @Nullable Path certificates;
+    private final TlsSettings.Verification verification;
     private final Map<String, HttpClient> clients = new HashMap<>();
 
     /** @param certificates directory of {@code certs init}; null without TLS */
     public Callers(@Nullable Path certificates) {
+        this(certificates, TlsSettings.Verification.OF_SERVERS);
+    }
+
+    public Callers(@Nullable Path certificates, TlsSettings.Verification verification) {
         this.certificates = certificates;
+        this.verification = verification;
     }
 
     /**
      * A caller.
      *
-     * @param certificate name of its files
+     * @param certificate name of its files; empty for none
      * @param token empty for none
      */
     public record Who(String host, String certificate, String token) {
         public static final Who LOCAL = new Who("127.0.0.1", "agent", "");
         public static final Who ANONYMOUS = new Who(REMOTE, "agent", "");
+        public static final Who STRANGER = new Who(REMOTE, "", "");
 
         public static Who withToken(String token) {
             return new Who(REMOTE, "agent", token);
@@ -98,22 +114,73 @@ public final class Callers {
 
     private HttpClient client(String name) {
         HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+        TlsCredentials tls = credentials(name);
+        return (tls == null ? client : client.sslContext(tls.clientContext())).build();
+    }
+
+    private @Nullable TlsCredentials credentials(String name) {
         if (certificates == null) {
-            return client.build();
+            return null;
         }
-        TlsSettings.KeyFiles own =
-                new TlsSettings.KeyFiles(certificates + "/" + name + ".crt", certificates + "/" + name + ".key");
+        TlsSettings.KeyFiles own = name.isEmpty()
+                ? null
+                : new TlsSettings.KeyFiles(certificates + "/" + name + ".crt", certificates + "/" + name + ".key");
+        TlsSettings.Files files = new TlsSettings.Files(null, own, certificates + "/ca.crt", null);
         try {
-            return client.sslContext(TlsCredentials.of(
-                                    name,
-                                    new TlsSettings(
-                                            new TlsSettings.Files(null, own, certificates + "/ca.crt", null),
-                                            TlsSettings.Verification.OF_SERVERS,
-                                            TlsSettings.Protocols.DEFAULT))
-                            .clientContext())
-                    .build();
+            return TlsCredentials.of(name, new TlsSettings(files, verification, TlsSettings.Protocols.DEFAULT));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * The first message of a gRPC call, or the status that has ended it without one.
+     *
+     * @param status 0 with a message
+     * @param text the message as bytes of ISO 8859-1, or that of the status
+     */
+    public record GrpcResult(int status, String text) {
+        public <T> T as(Parser<T> parser) throws IOException {
+            assertEquals(0, status, text);
+            return parser.parseFrom(text.getBytes(StandardCharsets.ISO_8859_1));
+        }
+    }
+
+    public GrpcResult grpc(Who who, int port, EtcdMethod method, Message request) {
+        return grpc(who, port, method.path(), request, method != EtcdMethod.WATCH);
+    }
+
+    /** @param last whether the request ends the client's stream */
+    public GrpcResult grpc(Who who, int port, String path, Message request, boolean last) {
+        CompletableFuture<GrpcResult> first = new CompletableFuture<>();
+        ResponseListener listener = new ResponseListener() {
+            private int status = -1;
+
+            @Override
+            public void onHeaders(Http2Headers headers) {
+                status = headers.getInt("grpc-status", -1);
+            }
+
+            @Override
+            public void onMessage(ByteBuf message) {
+                first.complete(new GrpcResult(0, message.toString(StandardCharsets.ISO_8859_1)));
+            }
+
+            @Override
+            public void onClose(@Nullable String error) {
+                first.complete(new GrpcResult(status, String.valueOf(error)));
+            }
+        };
+        try (GrpcClient client = new GrpcClient(1, credentials(who.certificate()))) {
+            GrpcChannel channel = Await.value(client.connect(new StoreEndpoint(who.host(), port, certificates != null)));
+            channel.eventLoop().execute(() -> {
+                if (last) {
+                    channel.unary(path, request.toByteArray(), listener);
+                } else {
+                    channel.open(path, listener).send(request.toByteArray());
+                }
+            });
+            return Await.value(first);
         }
     }
 

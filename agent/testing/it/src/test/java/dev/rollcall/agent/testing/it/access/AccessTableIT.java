@@ -1,5 +1,8 @@
 package dev.rollcall.agent.testing.it.access;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.util.stream.Stream;
+import dev.rollcall.agent.testing.it.FoundedCluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -35,6 +38,10 @@ class AccessTableIT {
     private static final List<String> DEFAULTS = List.of("stranger", "voter", "sidecar", "cert");
 
     private static final List<String> COLUMNS = List.of("local", "remote", "foreign", "reader", "owner", "root");
+
+    /** The columns of a cluster with an authority, which follow the others. */
+    private static final List<String> FOUNDED = List.of("founder", "joined", "key", "operator");
+
     private static final String SECRET = "output-4711";
 
     @TempDir
@@ -42,8 +49,7 @@ class AccessTableIT {
 
     private record Row(String route, String request, List<String> cells, boolean lookup) {
         String expected(String column) {
-            return cells.get(
-                    DEFAULTS.contains(column) ? DEFAULTS.indexOf(column) : DEFAULTS.size() + COLUMNS.indexOf(column));
+            return cells.get(Stream.of(DEFAULTS, COLUMNS, FOUNDED).flatMap(List::stream).toList().indexOf(column));
         }
     }
 
@@ -153,8 +159,8 @@ class AccessTableIT {
         List<Integer> ports = TestCluster.ports(3);
         int voter = ports.get(0);
         plain.ok(voter, "certs", "init", "--hosts=" + Callers.REMOTE, "--directory=" + certificates);
-        List<String> common = List.of("--certs-dir=" + certificates, "--drain-delay=0s");
-        // A stranger needs a port without TLS.
+        // A stranger needs a port without TLS. The flag that allows it must not weaken authentication.
+        List<String> common = List.of("--certs-dir=" + certificates, "--insecure", "--drain-delay=0s");
         IntFunction<String> listen = port -> callers.listenUrls(port) + "," + plain.url(Callers.REMOTE, port);
         String cluster = "--initial-cluster=n1=" + callers.url("127.0.0.1", ports.get(2));
         try (AgentProcess n1 = start("n1", common, listen.apply(voter), "--bcrypt-cost=4", cluster)) {
@@ -193,6 +199,56 @@ class AccessTableIT {
                 assertFalse(n1.log().contains(" ERROR "), n1::log);
                 assertFalse(sidecar.log().contains(" ERROR "), sidecar::log);
             }
+        }
+    }
+
+    @Test
+    void aClusterWithAnAuthorityTreatsEveryCallerAsTheTableSays() throws Exception {
+        try (FoundedCluster cluster = new FoundedCluster(directory)) {
+            Callers plain = new Callers(null);
+            Who root = new Who("127.0.0.1", "", cluster.ok("token", "create", "root"));
+            int sidecar = cluster.join("app", "payments");
+            Who operator = cluster.logIn("alice");
+            Who selfSigned = cluster.selfSigned("root");
+            List<String> faults = new ArrayList<>();
+            for (int port : List.of(cluster.port(), sidecar)) {
+                Callers remote = port == sidecar ? cluster.callersOfSidecars() : cluster.callers();
+                plain.awaitStatus(200, root, port, "GET /v1/services");
+                String refusal = remote.send(selfSigned, port, "GET /v1/services").body();
+                assertTrue(refusal.contains("this key is not enrolled"), refusal);
+                Trial trial = new Trial(plain, port, root);
+                faults.addAll(trial.faults(remote, Who.STRANGER, "stranger"));
+                faults.addAll(trial.faults(remote, selfSigned, "stranger"));
+                faults.addAll(trial.faults(plain, Who.LOCAL, port == sidecar ? "joined" : "founder"));
+                faults.addAll(trial.faults(remote, cluster.keyOf("app"), "key"));
+                faults.addAll(trial.faults(remote, operator, "operator"));
+                trial.as("PUT /v1/agent/service/deregister/pay-1");
+            }
+            assertEquals("", String.join("\n", faults));
+            assertFalse(cluster.logs().contains(" ERROR "), cluster::logs);
+        }
+    }
+
+    @Test
+    void withoutAuthenticationTlsRefusesStrangersUnlessTheAgentIsInsecure() throws Exception {
+        Path certificates = directory.resolve("certs");
+        Callers callers = new Callers(certificates);
+        List<Integer> ports = TestCluster.ports(2);
+        int voter = ports.get(0);
+        new Callers(null).ok(voter, "certs", "init", "--hosts=" + Callers.REMOTE, "--directory=" + certificates);
+        List<String> common = List.of(
+                "--cert-file=" + certificates.resolve("server.crt"),
+                "--key-file=" + certificates.resolve("server.key"),
+                "--drain-delay=0s");
+        String cluster = "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1);
+        try (AgentProcess n1 = start("n1", common, callers.listenUrls(voter), cluster)) {
+            callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+            assertEquals(List.of(), new Trial(callers, voter, Who.LOCAL).faults(callers, Who.STRANGER, "stranger"));
+
+            assertEquals(0, n1.terminate());
+            n1.withArguments("--insecure").start();
+            callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
+            assertEquals(List.of(), new Trial(callers, voter, Who.LOCAL).faults(callers, Who.STRANGER, "root"));
         }
     }
 
@@ -289,6 +345,20 @@ class AccessTableIT {
 
         private String state() {
             return as("GET /v1/agent/checks") + as("GET /v1/agent/services") + as("GET /v1/external");
+        }
+
+        /** Returns the rows in which a caller does not get what a column says. */
+        List<String> faults(Callers sender, Who who, String column) throws IOException {
+            List<String> faults = new ArrayList<>();
+            for (Row row : table()) {
+                String expected = row.expected(column);
+                String actual = outcome(sender, row, who, expected);
+                if (!actual.equals(expected)) {
+                    faults.add("%s (%s) at %s, %s: %s instead of %s"
+                            .formatted(column, who.certificate(), name, row.request(), actual, expected));
+                }
+            }
+            return faults;
         }
 
         String outcome(Callers sender, Row row, Who who, String expected) {

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.testing.it.commands;
 
+import dev.rollcall.agent.testing.it.FoundedCluster;
+import dev.rollcall.agent.testing.it.AgentMonitor;
 import static dev.rollcall.agent.testing.it.RunningCommand.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,7 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code rollcall run} and {@code rollcall template} with TLS and a login, which a restart of the member ends. */
+/** Tests {@code rollcall run} and {@code rollcall template} with TLS and a login, which a restart of the member ends, and with an invitation. */
 @LongTest
 class RunAndTemplateSecureIT {
     @TempDir
@@ -71,6 +73,44 @@ class RunAndTemplateSecureIT {
                 Await.until("the file has no instance", () -> read(out).equals("0"));
             }
         }
+    }
+
+    @Test
+    void runJoinsWithAnInvitationAndKeepsItsKey() throws Exception {
+        try (FoundedCluster cluster = new FoundedCluster(directory)) {
+            String invitation = cluster.ok("invite", "--services=web");
+            Files.writeString(directory.resolve("invitation"), invitation + "\n");
+            // The invitation serves once, so the second start needs the key of the first.
+            for (String join : List.of("--join=" + invitation, "--join-file=invitation")) {
+                try (RunningCommand run = runWeb(join, cluster.port())) {
+                    Await.until("web is listed", () -> !run.process.isAlive() || isListed(cluster));
+                    assertTrue(run.process.isAlive(), run::err);
+                    List<String> children = run.process.descendants()
+                            .flatMap(child -> child.info().commandLine().stream())
+                            .filter(line -> line.contains("--role=client"))
+                            .toList();
+                    assertTrue(!children.isEmpty() && !children.toString().contains(invitation), children::toString);
+                    run.process.getOutputStream().close();
+                    assertEquals(0, run.exitCode(), run::err);
+                    Await.until("web is deregistered", () -> !isListed(cluster));
+                }
+            }
+
+            try (RunningCommand run = runWeb("--join=" + cluster.ok("invite", "--voter"), cluster.port())) {
+                assertEquals(2, run.exitCode());
+                assertTrue(run.err().contains("use one of 'rollcall invite --services NAME'"), run::err);
+            }
+        }
+    }
+
+    private RunningCommand runWeb(String join, int port) throws IOException {
+        String service = " --service=web --service-address=127.0.0.1 --service-port=" + port + " --drain-delay=0s -- cat";
+        List<String> starter = List.of("env", "XDG_STATE_HOME=" + directory.resolve("state"), RunningCommand.launcher());
+        return new RunningCommand(directory, starter, List.of(("run " + join + service).split(" ")));
+    }
+
+    private static boolean isListed(FoundedCluster cluster) throws IOException, InterruptedException {
+        return new AgentMonitor(cluster.port()).get("/v1/services/web").body().contains("\"passing\"");
     }
 
     private RunningCommand asWeb(String command, String url, String rest) throws IOException {

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.testing.it.commands;
 
+import dev.rollcall.agent.testing.it.Callers;
+import dev.rollcall.client.fixture.FreePorts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -197,9 +199,24 @@ class RunIT {
         assertFails(2, "the flags of an agent need --join", local("bad", "--datacenter", "a", "--", "touch", "ran"));
         assertFails(1, "--enable-script-checks", local("bad", "--check", "exec:true", "--", "touch", "ran"));
         assertFails(2, "--no-such-flag", own("bad", "--no-such-flag", "--", "touch", "ran"));
+        assertFails(2, "--init is not for the agent of a command", own("bad", "--init", "--", "touch", "ran"));
+        assertFails(2, "none does not exist", own("bad", "--join-file=none", "--", "touch", "ran"));
+        String open = "--listen-client-urls=http://" + Callers.REMOTE + ":" + FreePorts.next();
+        assertFails(2, "or add --insecure", own("bad", open, "--", "touch", "ran"));
 
         assertFalse(Files.exists(directory.resolve("ran")));
         assertEquals(0, instances("bad").size());
+    }
+
+    @Test
+    void itsOwnAgentServesOtherHostsIfItIsInsecure() throws Exception {
+        int listener = FreePorts.next();
+        String open = "--listen-client-urls=http://" + Callers.REMOTE + ":" + listener;
+        try (RunningCommand run = own("open", open, "--insecure", "--drain-delay=0s", "--", "cat")) {
+            new Callers(null).awaitStatus(200, Callers.Who.STRANGER, listener, "GET /v1/services/open");
+            run.process.getOutputStream().close();
+            assertEquals(0, run.exitCode(), run::err);
+        }
     }
 
     private static void assertFails(int exitCode, String message, RunningCommand command) throws InterruptedException {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.testing.it.executable;
 
+import dev.rollcall.agent.testing.it.FoundedCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs each command that has a man page, in a cluster with mutual TLS and JSON Web Tokens. */
+/** Runs each command that has a man page, in a cluster with mutual TLS and JSON Web Tokens, or in one that {@code --init} has founded. */
 @NativeOnly
 class EveryCommandIT {
     private final Path directory;
@@ -67,7 +68,8 @@ class EveryCommandIT {
                 this::snapshots,
                 this::otherStores,
                 this::sites,
-                this::members);
+                this::members,
+                this::identities);
 
         prints("", "man", "DIR/man");
         List<String> pages;
@@ -136,6 +138,10 @@ class EveryCommandIT {
                 .strip();
         lists("deployment", "token list", "");
         prints("revoked", "token revoke", token);
+        prints("rct_", "token create", "deployer --services=db,queue");
+        prints("service-queue", "auth revoke-service", "queue --for=deployer");
+        lists("deployer", "auth list", "");
+        prints("is removed", "auth remove-user", "deployer");
     }
 
     private void keys() {
@@ -218,6 +224,24 @@ class EveryCommandIT {
         prints("updated", "member update", "n2 --peer-urls=" + url(3));
         prints("is now the leader", "move-leader", "n2");
         prints("removed", "member remove", "n1 --endpoints=" + url(2));
+    }
+
+    private void identities() throws IOException {
+        FoundedCluster cluster = new FoundedCluster(Files.createDirectory(directory.resolve("founded")));
+        started.add(cluster);
+        environment.clear();
+        environment.put("XDG_CONFIG_HOME", directory + "/config");
+        prints("logged in as alice", "login", cluster.ok("invite", "--operator=alice"));
+        prints("BEGIN CERTIFICATE", "certs ca", "");
+        String unused = prints("rc1.", "invite", "--services=web --uses=2 --ttl=10m").strip();
+        lists("web", "auth list", "");
+        prints("is revoked", "revoke", unused);
+        cluster.join("app", "web");
+        lists("app", "agents", "");
+        prints("authority 2", "certs rotate", "");
+        prints("host app is revoked", "revoke", "app");
+        lists("alice", "audit", "--since=1h");
+        prints("logged out", "logout", "");
     }
 
     private String url(int port) {

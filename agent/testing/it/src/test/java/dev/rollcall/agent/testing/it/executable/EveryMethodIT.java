@@ -1,5 +1,20 @@
 package dev.rollcall.agent.testing.it.executable;
 
+import java.util.EnumSet;
+import java.util.function.BiFunction;
+import dev.rollcall.agent.testing.it.FoundedCluster;
+import dev.rollcall.storage.api.RenewRequest;
+import dev.rollcall.storage.api.CertificateResponse;
+import dev.rollcall.storage.api.InviteRequest;
+import dev.rollcall.storage.api.InviteResponse;
+import dev.rollcall.storage.api.RevokeRequest;
+import dev.rollcall.storage.api.RevokeResponse;
+import dev.rollcall.storage.api.RotateRequest;
+import dev.rollcall.storage.api.RotateResponse;
+import dev.rollcall.storage.api.DescribeRequest;
+import dev.rollcall.storage.api.DescribeResponse;
+import dev.rollcall.storage.api.AuditRequest;
+import dev.rollcall.storage.api.AuditResponse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -47,6 +62,8 @@ class EveryMethodIT {
     private static final String ADS = "envoy.service.discovery.v3.AggregatedDiscoveryService/";
     private static final String EDS = "envoy.service.endpoint.v3.EndpointDiscoveryService/";
 
+    private static final String TRUST = "rollcallpb.Trust";
+
     private final Callers http = new Callers(null);
     private final Set<String> services = new TreeSet<>();
     private AgentProcess agent;
@@ -82,7 +99,7 @@ class EveryMethodIT {
     @Test
     void otherGrpcMethodsRespond() throws Exception {
         for (EtcdMethod method : EtcdMethod.values()) {
-            if (method.service().startsWith("rollcallpb.")) {
+            if (method.service().startsWith("rollcallpb.") && !method.service().equals(TRUST)) {
                 assertResponds(
                         "^(OK|INVALID_ARGUMENT|FAILED_PRECONDITION|NOT_FOUND) ",
                         method.path().substring(1),
@@ -114,6 +131,43 @@ class EveryMethodIT {
                     matches(Path.of("../..", module, "src/main/java"), "\"([a-z.]+\\.v\\d\\w*\\.[A-Z]\\w+)\"");
             assertTrue(!named.isEmpty() && services.containsAll(named), () -> "call each of " + named);
         }
+    }
+
+    @Test
+    void eachMethodOfTrustWorks(@TempDir Path directory) throws Exception {
+        // The start calls Found, and the login calls Invite and Enroll.
+        Set<EtcdMethod> called = EnumSet.of(EtcdMethod.FOUND, EtcdMethod.ENROLL);
+        try (FoundedCluster cluster = new FoundedCluster(directory)) {
+            Who alice = cluster.logIn("alice");
+            BiFunction<EtcdMethod, Message.Builder, Callers.GrpcResult> call = (method, request) -> {
+                called.add(method);
+                return cluster.callers().grpc(alice, cluster.port(), method, request.build());
+            };
+            String chain = call.apply(EtcdMethod.RENEW, RenewRequest.newBuilder().setReissue(true))
+                    .as(CertificateResponse.parser())
+                    .getChain();
+            assertTrue(chain.contains("BEGIN CERTIFICATE"), chain);
+            String id = call.apply(EtcdMethod.INVITE, InviteRequest.newBuilder().setUses(1).setTtlSeconds(600))
+                    .as(InviteResponse.parser())
+                    .getInvitation()
+                    .getId();
+            assertTrue(call.apply(EtcdMethod.REVOKE, RevokeRequest.newBuilder().setInvitation(id))
+                    .as(RevokeResponse.parser())
+                    .hasHeader());
+            assertTrue(call.apply(EtcdMethod.ROTATE, RotateRequest.newBuilder())
+                    .as(RotateResponse.parser())
+                    .hasHeader());
+            DescribeResponse described =
+                    call.apply(EtcdMethod.DESCRIBE, DescribeRequest.newBuilder()).as(DescribeResponse.parser());
+            assertEquals(2, described.getAuthoritiesCount());
+            assertEquals(2, described.getEnrollmentsCount());
+            AuditResponse audit = call.apply(EtcdMethod.AUDIT, AuditRequest.newBuilder().setLimit(100))
+                    .as(AuditResponse.parser());
+            assertTrue(audit.getRecordsList().stream().anyMatch(each -> each.getUser().equals("alice")), audit::toString);
+        }
+        assertEquals(
+                Stream.of(EtcdMethod.values()).filter(method -> method.service().equals(TRUST)).toList(),
+                List.copyOf(called));
     }
 
     /** Most empty requests are refused, but only after they have been translated. */
