@@ -1,5 +1,6 @@
 package dev.rollcall.agent.testing.it;
 
+import java.util.concurrent.TimeUnit;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.transport.call.EtcdMethod;
@@ -172,7 +173,7 @@ public final class Callers {
             }
         };
         try (GrpcClient client = new GrpcClient(1, credentials(who.certificate()))) {
-            GrpcChannel channel = Await.value(client.connect(new StoreEndpoint(who.host(), port, certificates != null)));
+            GrpcChannel channel = client.connect(new StoreEndpoint(who.host(), port, certificates != null)).orTimeout(60, TimeUnit.SECONDS).join();
             channel.eventLoop().execute(() -> {
                 if (last) {
                     channel.unary(path, request.toByteArray(), listener);
@@ -180,7 +181,7 @@ public final class Callers {
                     channel.open(path, listener).send(request.toByteArray());
                 }
             });
-            return Await.value(first);
+            return first.orTimeout(60, TimeUnit.SECONDS).join();
         }
     }
 

@@ -43,11 +43,11 @@ class StrangersIT {
 
     private static final Map<String, String> REQUESTS = Map.of(
             "v1 lookup", "GET /v1/services",
-            "v1 register", "PUT /v1/services/payments/instances/v1 {'address':'127.0.0.7','port':80,'checks':[]}",
+            "v1 register", "PUT /v1/services/payments/instances/PORT {'address':'127.0.0.7','port':80,'checks':[]}",
             "v3 range", "POST /v3/kv/range {'key':<rollcall/endpoints/payments/p1>}",
             "v3 put", "POST /v3/kv/put {'key':<colour>}",
             "consul lookup", "GET /v1/catalog/services",
-            "consul register", Callers.register("payments", "consul"),
+            "consul register", Callers.register("payments", "consul-PORT"),
             "consul key", "PUT /v1/kv/colour blue",
             "eureka lookup", "GET /eureka/apps",
             "dns lookup", "GET /resolve?name=payments");
@@ -189,7 +189,7 @@ class StrangersIT {
         assertEquals(SERVED, outcome(callers.grpc(who, port, "/grpc.health.v1.Health/Check", Empty.getDefaultInstance(), true)));
 
         Map<String, String> outcomes = new TreeMap<>();
-        REQUESTS.forEach((name, request) -> outcomes.put(name, outcome(callers.send(who, port, Callers.encoded(request)))));
+        REQUESTS.forEach((name, request) -> outcomes.put(name, outcome(callers.send(who, port, Callers.encoded(request.replace("PORT", Integer.toString(port)))))));
         CALLS.forEach((name, call) -> outcomes.put(name, outcome(callers.grpc(who, port, call.method(), call.request()))));
         DiscoveryRequest subscription = DiscoveryRequest.newBuilder()
                 .setTypeUrl("type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment")
