@@ -1,5 +1,7 @@
 package dev.rollcall.agent.testing.it;
 
+import java.security.PublicKey;
+import dev.rollcall.agent.transport.tls.Pem;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -95,8 +97,10 @@ public final class FoundedCluster implements AutoCloseable {
 
     /** Returns a caller on another host whose certificate names a user, and is signed only by its own key. */
     public Who selfSigned(String user) throws IOException {
-        CertificateAuthority.Issued own = CertificateAuthority.create(user, CertificateAuthority.Validity.of(Duration.ofDays(1))).pem();
-        return withKey("self-signed", own.certificate(), own.key());
+        CertificateAuthority.Validity day = CertificateAuthority.Validity.of(Duration.ofDays(1));
+        CertificateAuthority own = CertificateAuthority.create(user, day);
+        PublicKey key = Pem.publicKey(own.pem().certificate().getBytes(UTF_8));
+        return withKey("self-signed", own.certify(key, user, CertificateAuthority.Use.CLIENT, List.of(), day), own.pem().key());
     }
 
     private Who withKey(String name, String certificate, String key) throws IOException {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.testing.it.access;
 
+import java.util.function.Function;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.stream.Stream;
 import dev.rollcall.agent.testing.it.FoundedCluster;
@@ -50,6 +51,11 @@ class AccessTableIT {
     private record Row(String route, String request, List<String> cells, boolean lookup) {
         String expected(String column) {
             return cells.get(Stream.of(DEFAULTS, COLUMNS, FOUNDED).flatMap(List::stream).toList().indexOf(column));
+        }
+
+        /** Consul's keys and sessions refuse it as Consul refuses an unknown token. */
+        String ofUnknownKey() {
+            return route.matches("\\w+ /v1/(kv|txn|session).*") ? "403" : expected("stranger");
         }
     }
 
@@ -218,10 +224,13 @@ class AccessTableIT {
                 assertTrue(refusal.contains("this key is not enrolled"), refusal);
                 Trial trial = new Trial(plain, port, root);
                 faults.addAll(trial.faults(remote, Who.STRANGER, "stranger"));
-                faults.addAll(trial.faults(remote, selfSigned, "stranger"));
+                faults.addAll(trial.faults(remote, selfSigned, Row::ofUnknownKey));
                 faults.addAll(trial.faults(plain, Who.LOCAL, port == sidecar ? "joined" : "founder"));
-                faults.addAll(trial.faults(remote, cluster.keyOf("app"), "key"));
-                faults.addAll(trial.faults(remote, operator, "operator"));
+                // A client agent gives no key more rights than it has itself, which StrangersIT tests.
+                if (port != sidecar) {
+                    faults.addAll(trial.faults(remote, cluster.keyOf("app"), "key"));
+                    faults.addAll(trial.faults(remote, operator, "operator"));
+                }
                 trial.as("PUT /v1/agent/service/deregister/pay-1");
             }
             assertEquals("", String.join("\n", faults));
@@ -248,7 +257,11 @@ class AccessTableIT {
             assertEquals(0, n1.terminate());
             n1.withArguments("--insecure").start();
             callers.awaitStatus(200, Who.LOCAL, voter, "GET /readyz");
-            assertEquals(List.of(), new Trial(callers, voter, Who.LOCAL).faults(callers, Who.STRANGER, "root"));
+            Trial open = new Trial(callers, voter, Who.LOCAL);
+            for (Row row : table()) {
+                String outcome = open.outcome(callers, row, Who.STRANGER, "ok");
+                assertTrue(outcome.matches("ok|all"), () -> row.request() + ": " + outcome);
+            }
         }
     }
 
@@ -349,13 +362,17 @@ class AccessTableIT {
 
         /** Returns the rows in which a caller does not get what a column says. */
         List<String> faults(Callers sender, Who who, String column) throws IOException {
+            return faults(sender, who, row -> row.expected(column));
+        }
+
+        List<String> faults(Callers sender, Who who, Function<Row, String> expectation) throws IOException {
             List<String> faults = new ArrayList<>();
             for (Row row : table()) {
-                String expected = row.expected(column);
+                String expected = expectation.apply(row);
                 String actual = outcome(sender, row, who, expected);
                 if (!actual.equals(expected)) {
-                    faults.add("%s (%s) at %s, %s: %s instead of %s"
-                            .formatted(column, who.certificate(), name, row.request(), actual, expected));
+                    faults.add("%s at %s, %s: %s instead of %s"
+                            .formatted(who, name, row.request(), actual, expected));
                 }
             }
             return faults;

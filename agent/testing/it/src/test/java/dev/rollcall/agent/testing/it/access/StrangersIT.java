@@ -90,7 +90,11 @@ class StrangersIT {
         start("app", "--insecure", plain.listenUrls(ports.get(1)), "--join=127.0.0.1:" + voter);
         clientPorts.forEach(port -> assertServes(EVERYTHING, plain, Who.STRANGER, port));
 
-        plain.ok(voter, "auth", "init", "--directory=" + directory.resolve("passwords"));
+        plain.ok(voter, "auth", "init", "--directory=" + directory);
+        plain.ok(voter, "auth", "grant-service", "payments", "--directory=" + directory);
+        AgentProcess sidecar = agents.get(1);
+        sidecar.kill();
+        sidecar.withArguments("--agent-user=payments", "--agent-password-file=" + directory.resolve("payments.password")).start();
         for (int port : clientPorts) {
             plain.awaitStatus(401, Who.STRANGER, port, "GET /v1/services");
             assertServes(NOTHING, plain, Who.STRANGER, port);
@@ -147,8 +151,10 @@ class StrangersIT {
                 assertServes(NOTHING, tls, selfSigned, port);
                 // As in etcd, its JSON API ignores certificates.
                 assertServes("(?!v3)(" + READS + payments + ")", tls, cluster.keyOf("app"), port);
-                assertServes("(?!v3).*", tls, operator, port);
             }
+            assertServes("(?!v3).*", cluster.callers(), operator, cluster.port());
+            // A client agent could claim any key, so it gives none more rights than it has itself.
+            assertServes("(?!v3)(" + READS + payments + ")", cluster.callersOfSidecars(), operator, sidecar);
 
             Set<EtcdMethod> ofOperators = EnumSet.range(EtcdMethod.INVITE, EtcdMethod.AUDIT);
             for (Who who : List.of(Who.STRANGER, selfSigned, cluster.keyOf("app"))) {
