@@ -1,16 +1,16 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.storeclient.identity.InvitationLine;
-import dev.rollcall.client.syntax.TextFile;
-import dev.rollcall.storage.api.HolderKind;
-import dev.rollcall.storage.api.InvitationText;
-import java.io.IOException;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.run.OwnAgent;
 import dev.rollcall.agent.cli.run.ProcessRegistration;
 import dev.rollcall.agent.cli.run.Supervisor;
+import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.HostName;
+import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.storage.api.HolderKind;
+import dev.rollcall.storage.api.InvitationText;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -40,7 +40,8 @@ import picocli.CommandLine.ParseResult;
         },
         footer = {"", "Example: rollcall run --service web --service-port 8080 -- ./server --port 8080"})
 final class RunCommand extends LastingCommand {
-    private static final List<String> OF_OWN_AGENT = List.of("--join", "--join-file", "--name", "--data-dir", "--listen-client-urls");
+    private static final List<String> OF_OWN_AGENT =
+            List.of("--join", "--join-file", "--name", "--data-dir", "--listen-client-urls");
 
     @Mixin
     private ServiceOptions service = new ServiceOptions();
@@ -48,7 +49,8 @@ final class RunCommand extends LastingCommand {
     @Option(
             names = "--join",
             paramLabel = "INVITATION|HOST:PORT,..",
-            description = "starts an agent that joins with this invitation, or connects to these members (default: $ROLLCALL_JOIN)")
+            description =
+                    "starts an agent that joins with this invitation, or connects to these members (default: $ROLLCALL_JOIN)")
     private @Nullable String join;
 
     @Option(
@@ -63,7 +65,8 @@ final class RunCommand extends LastingCommand {
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "directory of that agent (default: with an invitation, one in ~/.local/state/rollcall; else a temporary one)")
+            description =
+                    "directory of that agent (default: with an invitation, one in ~/.local/state/rollcall; else a temporary one)")
     private @Nullable String dataDirectory;
 
     @Option(names = "--listen-client-urls", paramLabel = "URL,..", description = "ports of that agent (default: none)")
@@ -146,7 +149,8 @@ final class RunCommand extends LastingCommand {
         InvitationText invitation = parse(option, () -> InvitationLine.parse(text));
         refuseIf(
                 invitation.getKind() != HolderKind.HOST,
-                option + "this invitation is not for the agent of a command: use one of 'rollcall invite --services NAME'");
+                option
+                        + "this invitation is not for the agent of a command: use one of 'rollcall invite --services NAME'");
         return InvitationLine.encode(invitation);
     }
 
@@ -160,7 +164,8 @@ final class RunCommand extends LastingCommand {
             if (ofService.findOption(option.longestName()) != null) {
                 option.originalStringValues().forEach(value -> flags.add(option.longestName() + "=" + value));
             } else if (!OF_OWN_AGENT.contains(option.longestName())) {
-                throw usage(option.longestName() + " contradicts --join: an agent takes --certs-dir and --agent-user, or an invitation");
+                throw usage(option.longestName()
+                        + " contradicts --join: an agent takes --certs-dir and --agent-user, or an invitation");
             }
         }
         for (String refused : List.of("role", "init", "config-file", "help", "version")) {

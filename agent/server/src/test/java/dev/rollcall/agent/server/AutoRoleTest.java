@@ -13,7 +13,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AutoRoleTest {
     private static List<String> others(String join, String listen, Path directory) throws ConfigException {
-        String[] flags = {"--role=auto", "--join=" + join, "--listen-client-urls=" + listen, "--data-dir=" + directory, "--insecure"};
+        String[] flags = {
+            "--role=auto", "--join=" + join, "--listen-client-urls=" + listen, "--data-dir=" + directory, "--insecure"
+        };
         return AutoRole.others(ConfigLoader.load(flags, Map.of())).stream()
                 .map(StoreEndpoint::toString)
                 .toList();

@@ -72,7 +72,11 @@ public final class OwnAgent implements ProcessRegistration {
      * @param listenUrls null for no port
      */
     public OwnAgent(
-            Join join, List<String> flags, @Nullable Path dataDirectory, @Nullable String listenUrls, Consumer<String> report) {
+            Join join,
+            List<String> flags,
+            @Nullable Path dataDirectory,
+            @Nullable String listenUrls,
+            Consumer<String> report) {
         this.join = join;
         this.flags = flags;
         this.dataDirectory = dataDirectory;

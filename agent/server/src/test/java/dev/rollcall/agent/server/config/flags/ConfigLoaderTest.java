@@ -316,7 +316,8 @@ class ConfigLoaderTest {
 
     @Test
     void voterOnWildcardAddressAdvertisesNoUrl() throws ConfigException {
-        AgentConfig config = load("--listen-client-urls http://0.0.0.0:2379 --service web --service-port 80", OPEN_HOST);
+        AgentConfig config =
+                load("--listen-client-urls http://0.0.0.0:2379 --service web --service-port 80", OPEN_HOST);
         assertEquals(List.of(), config.listen().advertiseClientUrls());
         assertNull(config.discovery().services().get(0).address(), "detected at runtime");
     }

@@ -34,7 +34,8 @@ class OpenListenersTest {
                 "--role auto --data-dir d --join localhost:1 --listen-peer-urls http://a:1"
             })
     void aListenerForOtherHostsNeedsTlsOrTheFlag(String line) throws ConfigException {
-        String refusal = assertThrows(ConfigException.class, () -> load(line, Map.of())).line();
+        String refusal =
+                assertThrows(ConfigException.class, () -> load(line, Map.of())).line();
         assertTrue(refusal.contains("--init") && refusal.contains("--insecure"), refusal);
         assertThrows(ConfigException.class, () -> load(line + " --insecure=false", INSECURE));
         assertTrue(load(line + " --insecure", Map.of()).listen().insecure());

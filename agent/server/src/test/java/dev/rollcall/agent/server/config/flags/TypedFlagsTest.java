@@ -182,7 +182,8 @@ class TypedFlagsTest {
 
     @Test
     void laterAddressReplacesOneThatCannotBeUsedWithIt() throws ConfigException {
-        AgentConfig config = load("--listen-client-urls http://a:1,http://a:2 --listen-client-urls http://0.0.0.0:1 --insecure");
+        AgentConfig config =
+                load("--listen-client-urls http://a:1,http://a:2 --listen-client-urls http://0.0.0.0:1 --insecure");
         assertEquals(
                 List.of(new HttpUrl("a", 2), new HttpUrl("0.0.0.0", 1)),
                 config.listen().clientUrls());

@@ -1,7 +1,6 @@
 package dev.rollcall.agent.testing.it;
 
 import dev.rollcall.agent.transport.net.HostAddress;
-import java.util.regex.Pattern;
 import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +30,8 @@ public final class AgentProcess implements AutoCloseable {
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1");
 
-    private static final Pattern LISTENERS =
-            Pattern.compile("--(?:listen-(?:client|client-http|peer)-urls|initial-advertise-peer-urls|initial-cluster)[= ](\\S+)");
+    private static final Pattern LISTENERS = Pattern.compile(
+            "--(?:listen-(?:client|client-http|peer)-urls|initial-advertise-peer-urls|initial-cluster)[= ](\\S+)");
     private static final Pattern WITHOUT_TLS = Pattern.compile("http://\\[?([^\\],]+)]?:\\d+");
 
     private final String name;

@@ -1,22 +1,21 @@
 package dev.rollcall.agent.testing.it;
 
-import java.util.concurrent.TimeUnit;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.channel.GrpcChannel;
 import dev.rollcall.agent.transport.channel.GrpcClient;
 import dev.rollcall.agent.transport.channel.ResponseListener;
-import dev.rollcall.agent.transport.net.StoreEndpoint;
-import io.netty.buffer.ByteBuf;
-import io.netty.handler.codec.http2.Http2Headers;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.HostPort;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -173,7 +173,9 @@ public final class Callers {
             }
         };
         try (GrpcClient client = new GrpcClient(1, credentials(who.certificate()))) {
-            GrpcChannel channel = client.connect(new StoreEndpoint(who.host(), port, certificates != null)).orTimeout(60, TimeUnit.SECONDS).join();
+            GrpcChannel channel = client.connect(new StoreEndpoint(who.host(), port, certificates != null))
+                    .orTimeout(60, TimeUnit.SECONDS)
+                    .join();
             channel.eventLoop().execute(() -> {
                 if (last) {
                     channel.unary(path, request.toByteArray(), listener);

@@ -1,12 +1,11 @@
 package dev.rollcall.agent.testing.it;
 
-import java.security.PublicKey;
-import dev.rollcall.agent.transport.tls.Pem;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.testing.it.Callers.Who;
 import dev.rollcall.agent.transport.tls.CertificateAuthority;
+import dev.rollcall.agent.transport.tls.Pem;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.client.fixture.FreePorts;
 import java.io.ByteArrayOutputStream;
@@ -14,6 +13,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +92,8 @@ public final class FoundedCluster implements AutoCloseable {
     }
 
     private Who withKey(String name, Path identity) throws IOException {
-        return withKey(name, Files.readString(identity.resolve("own.crt")), Files.readString(identity.resolve("own.key")));
+        return withKey(
+                name, Files.readString(identity.resolve("own.crt")), Files.readString(identity.resolve("own.key")));
     }
 
     /** Returns a caller on another host whose certificate names a user, and is signed only by its own key. */
@@ -100,7 +101,10 @@ public final class FoundedCluster implements AutoCloseable {
         CertificateAuthority.Validity day = CertificateAuthority.Validity.of(Duration.ofDays(1));
         CertificateAuthority own = CertificateAuthority.create(user, day);
         PublicKey key = Pem.publicKey(own.pem().certificate().getBytes(UTF_8));
-        return withKey("self-signed", own.certify(key, user, CertificateAuthority.Use.CLIENT, List.of(), day), own.pem().key());
+        return withKey(
+                "self-signed",
+                own.certify(key, user, CertificateAuthority.Use.CLIENT, List.of(), day),
+                own.pem().key());
     }
 
     private Who withKey(String name, String certificate, String key) throws IOException {
@@ -111,13 +115,20 @@ public final class FoundedCluster implements AutoCloseable {
 
     /** Runs a command that has to succeed with the key of the voter, and returns its standard output. */
     public String ok(String... words) {
-        return ok(Map.of("ROLLCALL_DATA_DIR", directory.resolve(VOTER).toString(), "XDG_CONFIG_HOME", directory.toString()), words);
+        return ok(
+                Map.of(
+                        "ROLLCALL_DATA_DIR",
+                        directory.resolve(VOTER).toString(),
+                        "XDG_CONFIG_HOME",
+                        directory.toString()),
+                words);
     }
 
     private static String ok(Map<String, String> environment, String... words) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        int exit = TestCommands.run(List.of(words), environment, new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8));
+        int exit = TestCommands.run(
+                List.of(words), environment, new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8));
         assertEquals(0, exit, () -> words[0] + ": " + err.toString(UTF_8));
         return out.toString(UTF_8).strip();
     }

@@ -1,15 +1,13 @@
 package dev.rollcall.agent.testing.it.access;
 
-import java.util.function.Function;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import java.util.stream.Stream;
-import dev.rollcall.agent.testing.it.FoundedCluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.Callers;
 import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.FoundedCluster;
 import dev.rollcall.agent.testing.it.TestBuild;
 import dev.rollcall.agent.testing.it.TestCluster;
 import dev.rollcall.client.fixture.Await;
@@ -26,8 +24,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,7 +50,10 @@ class AccessTableIT {
 
     private record Row(String route, String request, List<String> cells, boolean lookup) {
         String expected(String column) {
-            return cells.get(Stream.of(DEFAULTS, COLUMNS, FOUNDED).flatMap(List::stream).toList().indexOf(column));
+            return cells.get(Stream.of(DEFAULTS, COLUMNS, FOUNDED)
+                    .flatMap(List::stream)
+                    .toList()
+                    .indexOf(column));
         }
 
         /** Consul's keys and sessions refuse it as Consul refuses an unknown token. */
@@ -220,7 +223,8 @@ class AccessTableIT {
             for (int port : List.of(cluster.port(), sidecar)) {
                 Callers remote = port == sidecar ? cluster.callersOfSidecars() : cluster.callers();
                 plain.awaitStatus(200, root, port, "GET /v1/services");
-                String refusal = remote.send(selfSigned, port, "GET /v1/services").body();
+                String refusal =
+                        remote.send(selfSigned, port, "GET /v1/services").body();
                 assertTrue(refusal.contains("this key is not enrolled"), refusal);
                 Trial trial = new Trial(plain, port, root);
                 faults.addAll(trial.faults(remote, Who.STRANGER, "stranger"));
@@ -371,8 +375,7 @@ class AccessTableIT {
                 String expected = expectation.apply(row);
                 String actual = outcome(sender, row, who, expected);
                 if (!actual.equals(expected)) {
-                    faults.add("%s at %s, %s: %s instead of %s"
-                            .formatted(who, name, row.request(), actual, expected));
+                    faults.add("%s at %s, %s: %s instead of %s".formatted(who, name, row.request(), actual, expected));
                 }
             }
             return faults;

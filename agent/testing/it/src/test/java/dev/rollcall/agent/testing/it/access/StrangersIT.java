@@ -39,7 +39,8 @@ class StrangersIT {
     private static final String REFUSED = "refused";
     private static final ByteString OWN_KEY = ByteString.copyFromUtf8("rollcall/endpoints/payments/p1");
     private static final ByteString OTHER_KEY = ByteString.copyFromUtf8("colour");
-    private static final String ADS = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
+    private static final String ADS =
+            "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 
     private static final Map<String, String> REQUESTS = Map.of(
             "v1 lookup", "GET /v1/services",
@@ -55,11 +56,29 @@ class StrangersIT {
     private record Call(EtcdMethod method, Message request) {}
 
     private static final Map<String, Call> CALLS = Map.of(
-            "grpc range", new Call(EtcdMethod.RANGE, RangeRequest.newBuilder().setKey(OWN_KEY).build()),
-            "grpc watch", new Call(EtcdMethod.WATCH, WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.newBuilder().setKey(OWN_KEY)).build()),
-            "grpc put own", new Call(EtcdMethod.PUT, PutRequest.newBuilder().setKey(OWN_KEY).build()),
-            "grpc put other", new Call(EtcdMethod.PUT, PutRequest.newBuilder().setKey(OTHER_KEY).build()),
-            "grpc lease", new Call(EtcdMethod.LEASE_GRANT, LeaseGrantRequest.newBuilder().setTTL(60).build()),
+            "grpc range",
+                    new Call(
+                            EtcdMethod.RANGE,
+                            RangeRequest.newBuilder().setKey(OWN_KEY).build()),
+            "grpc watch",
+                    new Call(
+                            EtcdMethod.WATCH,
+                            WatchRequest.newBuilder()
+                                    .setCreateRequest(
+                                            WatchCreateRequest.newBuilder().setKey(OWN_KEY))
+                                    .build()),
+            "grpc put own",
+                    new Call(
+                            EtcdMethod.PUT,
+                            PutRequest.newBuilder().setKey(OWN_KEY).build()),
+            "grpc put other",
+                    new Call(
+                            EtcdMethod.PUT,
+                            PutRequest.newBuilder().setKey(OTHER_KEY).build()),
+            "grpc lease",
+                    new Call(
+                            EtcdMethod.LEASE_GRANT,
+                            LeaseGrantRequest.newBuilder().setTTL(60).build()),
             "grpc members", new Call(EtcdMethod.MEMBER_LIST, Empty.getDefaultInstance()),
             "grpc snapshot", new Call(EtcdMethod.SNAPSHOT, Empty.getDefaultInstance()),
             "grpc users", new Call(EtcdMethod.USER_LIST, Empty.getDefaultInstance()));
@@ -94,7 +113,9 @@ class StrangersIT {
         plain.ok(voter, "auth", "grant-service", "payments", "--directory=" + directory);
         AgentProcess sidecar = agents.get(1);
         sidecar.kill();
-        sidecar.withArguments("--agent-user=payments", "--agent-password-file=" + directory.resolve("payments.password")).start();
+        sidecar.withArguments(
+                        "--agent-user=payments", "--agent-password-file=" + directory.resolve("payments.password"))
+                .start();
         for (int port : clientPorts) {
             plain.awaitStatus(401, Who.STRANGER, port, "GET /v1/services");
             assertServes(NOTHING, plain, Who.STRANGER, port);
@@ -165,7 +186,8 @@ class StrangersIT {
             }
             assertEquals(
                     REFUSED,
-                    outcome(cluster.callers().grpc(operator, cluster.port(), EtcdMethod.FOUND, Empty.getDefaultInstance())));
+                    outcome(cluster.callers()
+                            .grpc(operator, cluster.port(), EtcdMethod.FOUND, Empty.getDefaultInstance())));
         }
     }
 
@@ -192,11 +214,16 @@ class StrangersIT {
         for (String path : List.of("/health", "/livez", "/readyz", "/version", "/metrics")) {
             callers.awaitStatus(200, who, port, "GET " + path);
         }
-        assertEquals(SERVED, outcome(callers.grpc(who, port, "/grpc.health.v1.Health/Check", Empty.getDefaultInstance(), true)));
+        assertEquals(
+                SERVED,
+                outcome(callers.grpc(who, port, "/grpc.health.v1.Health/Check", Empty.getDefaultInstance(), true)));
 
         Map<String, String> outcomes = new TreeMap<>();
-        REQUESTS.forEach((name, request) -> outcomes.put(name, outcome(callers.send(who, port, Callers.encoded(request.replace("PORT", Integer.toString(port)))))));
-        CALLS.forEach((name, call) -> outcomes.put(name, outcome(callers.grpc(who, port, call.method(), call.request()))));
+        REQUESTS.forEach((name, request) -> outcomes.put(
+                name,
+                outcome(callers.send(who, port, Callers.encoded(request.replace("PORT", Integer.toString(port)))))));
+        CALLS.forEach(
+                (name, call) -> outcomes.put(name, outcome(callers.grpc(who, port, call.method(), call.request()))));
         DiscoveryRequest subscription = DiscoveryRequest.newBuilder()
                 .setTypeUrl("type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment")
                 .addResourceNames("payments")
@@ -230,6 +257,8 @@ class StrangersIT {
 
     /** etcd reports a missing user as an invalid argument, and the refusal of a watch in a message. */
     private static boolean isRefusalOfEtcd(String text) {
-        return text.contains("etcdserver: user name is empty") || text.contains("etcdserver: permission denied") || text.contains("this key is not enrolled");
+        return text.contains("etcdserver: user name is empty")
+                || text.contains("etcdserver: permission denied")
+                || text.contains("this key is not enrolled");
     }
 }

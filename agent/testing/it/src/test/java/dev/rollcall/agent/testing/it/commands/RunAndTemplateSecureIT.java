@@ -1,12 +1,12 @@
 package dev.rollcall.agent.testing.it.commands;
 
-import dev.rollcall.agent.testing.it.FoundedCluster;
-import dev.rollcall.agent.testing.it.AgentMonitor;
 import static dev.rollcall.agent.testing.it.RunningCommand.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.testing.it.AgentMonitor;
 import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.FoundedCluster;
 import dev.rollcall.agent.testing.it.LongTest;
 import dev.rollcall.agent.testing.it.RunningCommand;
 import dev.rollcall.agent.testing.it.TestCommands;
@@ -85,7 +85,8 @@ class RunAndTemplateSecureIT {
                 try (RunningCommand run = runWeb(join, cluster.port())) {
                     Await.until("web is listed", () -> !run.process.isAlive() || isListed(cluster));
                     assertTrue(run.process.isAlive(), run::err);
-                    List<String> children = run.process.descendants()
+                    List<String> children = run.process
+                            .descendants()
                             .flatMap(child -> child.info().commandLine().stream())
                             .filter(line -> line.contains("--role=client"))
                             .toList();
@@ -104,8 +105,10 @@ class RunAndTemplateSecureIT {
     }
 
     private RunningCommand runWeb(String join, int port) throws IOException {
-        String service = " --service=web --service-address=127.0.0.1 --service-port=" + port + " --drain-delay=0s -- cat";
-        List<String> starter = List.of("env", "XDG_STATE_HOME=" + directory.resolve("state"), RunningCommand.launcher());
+        String service =
+                " --service=web --service-address=127.0.0.1 --service-port=" + port + " --drain-delay=0s -- cat";
+        List<String> starter =
+                List.of("env", "XDG_STATE_HOME=" + directory.resolve("state"), RunningCommand.launcher());
         return new RunningCommand(directory, starter, List.of(("run " + join + service).split(" ")));
     }
 

@@ -1,16 +1,16 @@
 package dev.rollcall.agent.testing.it.commands;
 
-import dev.rollcall.agent.testing.it.Callers;
-import dev.rollcall.client.fixture.FreePorts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.testing.it.AgentMonitor;
+import dev.rollcall.agent.testing.it.Callers;
 import dev.rollcall.agent.testing.it.RunningCommand;
 import dev.rollcall.agent.testing.it.SharedVoter;
 import dev.rollcall.client.fixture.Await;
+import dev.rollcall.client.fixture.FreePorts;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

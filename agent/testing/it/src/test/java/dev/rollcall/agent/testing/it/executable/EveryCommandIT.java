@@ -1,6 +1,5 @@
 package dev.rollcall.agent.testing.it.executable;
 
-import dev.rollcall.agent.testing.it.FoundedCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.Callers;
 import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.FoundedCluster;
 import dev.rollcall.agent.testing.it.NativeOnly;
 import dev.rollcall.agent.testing.it.SharedVoter;
 import dev.rollcall.agent.testing.it.TestCluster;
@@ -233,7 +233,8 @@ class EveryCommandIT {
         environment.put("XDG_CONFIG_HOME", directory + "/config");
         prints("logged in as alice", "login", cluster.ok("invite", "--operator=alice"));
         prints("BEGIN CERTIFICATE", "certs ca", "");
-        String unused = prints("rc1.", "invite", "--services=web --uses=2 --ttl=10m").strip();
+        String unused =
+                prints("rc1.", "invite", "--services=web --uses=2 --ttl=10m").strip();
         lists("web", "auth list", "");
         prints("is revoked", "revoke", unused);
         cluster.join("app", "web");

@@ -1,20 +1,5 @@
 package dev.rollcall.agent.testing.it.executable;
 
-import java.util.EnumSet;
-import java.util.function.BiFunction;
-import dev.rollcall.agent.testing.it.FoundedCluster;
-import dev.rollcall.storage.api.RenewRequest;
-import dev.rollcall.storage.api.CertificateResponse;
-import dev.rollcall.storage.api.InviteRequest;
-import dev.rollcall.storage.api.InviteResponse;
-import dev.rollcall.storage.api.RevokeRequest;
-import dev.rollcall.storage.api.RevokeResponse;
-import dev.rollcall.storage.api.RotateRequest;
-import dev.rollcall.storage.api.RotateResponse;
-import dev.rollcall.storage.api.DescribeRequest;
-import dev.rollcall.storage.api.DescribeResponse;
-import dev.rollcall.storage.api.AuditRequest;
-import dev.rollcall.storage.api.AuditResponse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,9 +9,22 @@ import dev.rollcall.agent.adapters.xds.XdsProto.DiscoveryRequest;
 import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.Callers;
 import dev.rollcall.agent.testing.it.Callers.Who;
+import dev.rollcall.agent.testing.it.FoundedCluster;
 import dev.rollcall.agent.testing.it.NativeOnly;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.client.fixture.Await;
+import dev.rollcall.storage.api.AuditRequest;
+import dev.rollcall.storage.api.AuditResponse;
+import dev.rollcall.storage.api.CertificateResponse;
+import dev.rollcall.storage.api.DescribeRequest;
+import dev.rollcall.storage.api.DescribeResponse;
+import dev.rollcall.storage.api.InviteRequest;
+import dev.rollcall.storage.api.InviteResponse;
+import dev.rollcall.storage.api.RenewRequest;
+import dev.rollcall.storage.api.RevokeRequest;
+import dev.rollcall.storage.api.RevokeResponse;
+import dev.rollcall.storage.api.RotateRequest;
+import dev.rollcall.storage.api.RotateResponse;
 import dev.rollcall.storage.api.ServerReflectionRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -42,12 +40,14 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -143,11 +143,14 @@ class EveryMethodIT {
                 called.add(method);
                 return cluster.callers().grpc(alice, cluster.port(), method, request.build());
             };
-            String chain = call.apply(EtcdMethod.RENEW, RenewRequest.newBuilder().setReissue(true))
+            String chain = call.apply(
+                            EtcdMethod.RENEW, RenewRequest.newBuilder().setReissue(true))
                     .as(CertificateResponse.parser())
                     .getChain();
             assertTrue(chain.contains("BEGIN CERTIFICATE"), chain);
-            String id = call.apply(EtcdMethod.INVITE, InviteRequest.newBuilder().setUses(1).setTtlSeconds(600))
+            String id = call.apply(
+                            EtcdMethod.INVITE,
+                            InviteRequest.newBuilder().setUses(1).setTtlSeconds(600))
                     .as(InviteResponse.parser())
                     .getInvitation()
                     .getId();
@@ -157,16 +160,22 @@ class EveryMethodIT {
             assertTrue(call.apply(EtcdMethod.ROTATE, RotateRequest.newBuilder())
                     .as(RotateResponse.parser())
                     .hasHeader());
-            DescribeResponse described =
-                    call.apply(EtcdMethod.DESCRIBE, DescribeRequest.newBuilder()).as(DescribeResponse.parser());
+            DescribeResponse described = call.apply(EtcdMethod.DESCRIBE, DescribeRequest.newBuilder())
+                    .as(DescribeResponse.parser());
             assertEquals(2, described.getAuthoritiesCount());
             assertEquals(2, described.getEnrollmentsCount());
-            AuditResponse audit = call.apply(EtcdMethod.AUDIT, AuditRequest.newBuilder().setLimit(100))
+            AuditResponse audit = call.apply(
+                            EtcdMethod.AUDIT, AuditRequest.newBuilder().setLimit(100))
                     .as(AuditResponse.parser());
-            assertTrue(audit.getRecordsList().stream().anyMatch(each -> each.getUser().equals("alice")), audit::toString);
+            assertTrue(
+                    audit.getRecordsList().stream()
+                            .anyMatch(each -> each.getUser().equals("alice")),
+                    audit::toString);
         }
         assertEquals(
-                Stream.of(EtcdMethod.values()).filter(method -> method.service().equals(TRUST)).toList(),
+                Stream.of(EtcdMethod.values())
+                        .filter(method -> method.service().equals(TRUST))
+                        .toList(),
                 List.copyOf(called));
     }
 

@@ -76,7 +76,9 @@ class OpenListenersIT {
         int dns = FreePorts.next();
         int metrics = FreePorts.next();
         try (AgentProcess agent = AgentProcess.singleVoter("n1", directory)) {
-            agent.withArguments("--dns-listen=" + REMOTE + ":" + dns, "--listen-metrics-urls=http://" + REMOTE + ":" + metrics)
+            agent.withArguments(
+                            "--dns-listen=" + REMOTE + ":" + dns,
+                            "--listen-metrics-urls=http://" + REMOTE + ":" + metrics)
                     .withArguments("--insecure=false")
                     .start();
             new AgentMonitor(agent.clientPort()).awaitReady();
@@ -84,7 +86,8 @@ class OpenListenersIT {
             for (String path : List.of("/metrics", "/health", "/readyz")) {
                 callers.awaitStatus(200, Who.STRANGER, metrics, "GET " + path);
             }
-            assertEquals(404, callers.send(Who.STRANGER, metrics, "GET /v1/services").statusCode());
+            assertEquals(
+                    404, callers.send(Who.STRANGER, metrics, "GET /v1/services").statusCode());
             try (Socket connection = new Socket(InetAddress.getByName(REMOTE), dns)) {
                 assertTrue(connection.isConnected());
             }
