@@ -153,7 +153,8 @@ class TlsFlagsTest {
                         .toList());
         assertEquals(
                 List.of(), load(CLIENT + " --trusted-ca-file DIR/ca.crt").log().warnings());
-        assertNotNull(load("--certs-dir DIR --initial-cluster default=http://a:2 --initial-cluster-state existing"));
+        assertNotNull(load(
+                "--certs-dir DIR --initial-cluster default=http://a:2 --initial-cluster-state existing --insecure"));
     }
 
     @ParameterizedTest
