@@ -129,7 +129,7 @@ class CertificateLifeIT extends OnLan {
         voters.get(2).awaitRefusalAsPeer(n1, "voter:n3", voters.get(2).keyOptions());
         assertEquals(Set.of(other.address()), other.addresses("web"));
 
-        pc.rollcall("drain", "web/other", "--reason", "upgrade");
+        pc.rollcall("drain", "web/web-" + other.address().replace('.', '-') + "-8080", "--reason", "upgrade");
         n1.await("names the operator", () -> pc.rollcall("history", "web").contains("alice"));
         pc.rollcall("auth", "grant-service", "db", "--for", "host:other");
         other.await("has the grant", () -> other.register("db") == 200);
