@@ -1,5 +1,11 @@
 ---
 # Source: rollcall/templates/example.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: web
+---
+# Source: rollcall/templates/example.yaml
 # A service with an agent in each pod.
 apiVersion: apps/v1
 kind: Deployment
@@ -13,6 +19,7 @@ spec:
     metadata:
       labels: { app: web }
     spec:
+      serviceAccountName: web
       automountServiceAccountToken: false
       enableServiceLinks: false
       initContainers:
@@ -21,7 +28,8 @@ spec:
           restartPolicy: Always
           env:
             - { name: ROLLCALL_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: ROLLCALL_JOIN, value: "rollcall:2379" }
+            - { name: ROLLCALL_JOIN, value: "rollcall.default.svc:2379" }
+            - { name: ROLLCALL_JOIN_KUBERNETES, value: "default/rollcall" }
             - { name: ROLLCALL_APP_NAME, value: "web" }
             - { name: ROLLCALL_APP_PORT, value: "8080" }
             - { name: ROLLCALL_LISTEN_CLIENT_URLS, value: "http://localhost:2379" }
@@ -56,6 +64,9 @@ spec:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
             seccompProfile: { type: RuntimeDefault }
+          volumeMounts:
+            - { name: rollcall-account, mountPath: /var/run/secrets/rollcall, readOnly: true }
+            - { name: rollcall-data, mountPath: /data }
       containers:
         - name: web
           image: nginxinc/nginx-unprivileged:1.28-alpine
@@ -78,3 +89,11 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
+        - name: rollcall-account
+          projected:
+            sources:
+              # The voters get only this token, which the API server does not accept.
+              - serviceAccountToken: { path: token, audience: "rollcall:default/rollcall", expirationSeconds: 600 }
+              - serviceAccountToken: { path: api-token }
+              - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
+        - { name: rollcall-data, emptyDir: { medium: Memory } }

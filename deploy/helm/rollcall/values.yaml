@@ -12,9 +12,17 @@ imagePullSecrets: [] # names of Secrets
 # More flags of the voters, as variables. docs/reference/flags.md lists all.
 environment: {} # ROLLCALL_AUTO_COMPACTION_RETENTION: 8h
 
-# Name of a Secret with the files that "rollcall certs init" creates. Without it, nothing is encrypted.
+# The ServiceAccounts whose pods may join, as NAMESPACE/NAME, NAMESPACE/* or */*, each with the services or prefixes that it may
+# register. The most specific entry counts. With an empty list, its pods may only look services up.
+serviceAccounts: {} # shop/orders: [orders, team-a-*]
+
+# true: nothing is encrypted, and without auth.enabled every pod may change everything. auto: only if the installed voters have no TLS.
+insecure: auto
+
+# In place of the cluster's own authority: a Secret with the files of an outside one, named as "rollcall certs init" names them.
 certificates: ""
 
+# In place of serviceAccounts, for a release with certificates or insecure: users with passwords.
 auth:
   # Enables authentication. Each user has a Secret such as rollcall-user-root with the key "password".
   enabled: false
@@ -72,7 +80,10 @@ injection:
   # More flags of the agents, as variables.
   environment: {}
 
-# Members for the injected agents and the sync, as HOST:PORT; default: the voters of this release.
+# With voters=0: NAMESPACE/NAME of the release whose voters admit the agents by their ServiceAccounts.
+votersOf: ""
+
+# Members for the injected agents and the sync, as HOST:PORT; default: the voters of this release, or of votersOf.
 join: []
 
 # The voters answer DNS queries, at a Service such as rollcall-dns.
@@ -106,7 +117,7 @@ sync:
   namespaces: [] # default: all
   direction: both # or in, or out
   expireAfter: 1h # how long its instances stay when no sync runs; at least 15s
-  # With auth.enabled: the services or prefixes that it may register, or "*" for all; default: auth.services.
+  # The services or prefixes that it may register, or "*" for all. With auth.enabled, the default is auth.services.
   services: []
   # For a store whose users this release does not create: the user, and a Secret with the key "password".
   user: ""

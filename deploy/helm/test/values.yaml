@@ -1,5 +1,6 @@
 rollcall:
   fullnameOverride: registry
+  insecure: true
   auth: { enabled: true, services: [shop] }
   nodeSelector: { disk: ssd }
   tolerations: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]

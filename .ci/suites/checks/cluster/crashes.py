@@ -16,7 +16,7 @@ PATIENCE_SECONDS = 60
 
 def pod(node: Node, terminal: Terminal) -> None:
     """Kills all processes of a pod. It has to leave the list before its lease ends; a missed time is only marked."""
-    terminal.run(f"helm install rollcall {CHART} --set voters=1,injection.enabled=true --wait")
+    terminal.run(f"helm install rollcall {CHART} --set 'voters=1,injection.enabled=true,serviceAccounts.default/default={{web}}' --wait")
     web = Deployment(node, "web", template("web", injected=True))
     web.scale(3)
     with gateway(node):

@@ -1,4 +1,4 @@
-"""Follows the guide and the references as a user would, on a plain installation or on one with TLS and users."""
+"""Follows the guide and the references as a user would, with service accounts or with an outside authority."""
 
 import json
 import shlex
@@ -11,22 +11,28 @@ from .node import APPLICATION, MACHINE, Node
 from .workloads import Deployment, service, template
 
 UPGRADE = "helm upgrade --reuse-values rollcall deploy/helm/rollcall"
-PLAIN_INSTALL, PLAIN_FUNCTION = "rollcall --set image=", "rollcall() { kubectl"
-SECURE_STEPS = "certs init", "--set auth.enabled=true", "rollcall-user-root -o"
+INSTALL, FUNCTION = "rollcall --set image=", "rollcall() { kubectl"
+OUTSIDE_STEPS = "certs init", "rollcall-user-root -o"
+# The values of the guide that only a release with service accounts takes.
+ACCOUNT = " --set 'serviceAccounts.default/orders={orders}'"
 
 
-def plain(node: Node, terminal: Terminal) -> None:
-    """Runs each command of the manual on a plain installation."""
-    for step in "skopeo copy", PLAIN_INSTALL, PLAIN_FUNCTION:
+def accounts(node: Node, terminal: Terminal) -> None:
+    """Runs each command of the manual on the default installation, which admits pods by their ServiceAccounts."""
+    for step in "skopeo copy", INSTALL, FUNCTION:
         terminal.paste(step)
-    _follow(node, terminal)
-    terminal.require_all_commands(*SECURE_STEPS, "-n shop create secret", "secrets.yaml", "auth grant-sync")
+    terminal.run("kubectl create namespace shop")
+    _follow(node, terminal, block("shop/orders:"))
+    _run_job(node, "shop")
+    require({secret["type"] for secret in node.get("secrets")["items"]} == {"helm.sh/release.v1"}, "the release has a Secret")
+    terminal.require_all_commands(*OUTSIDE_STEPS, "-n shop create secret", "secrets.yaml", "auth grant-sync")
 
 
-def secure(node: Node, terminal: Terminal) -> None:
-    """Runs each command of the manual with TLS and users."""
-    for step in "skopeo copy", *SECURE_STEPS:
+def outside(node: Node, terminal: Terminal) -> None:
+    """Runs each command of the manual with an outside authority and users."""
+    for step in "skopeo copy", *OUTSIDE_STEPS:
         terminal.paste(step)
+    terminal.run(block(INSTALL) + " --set 'certificates=rollcall,auth.enabled=true,auth.services={orders,payments}'")
     terminal.run("kubectl create namespace shop")
     terminal.paste("-n shop create secret")
     terminal.paste("kubectl get secrets")
@@ -34,14 +40,14 @@ def secure(node: Node, terminal: Terminal) -> None:
     _run_job(node, "shop")
     terminal.run("rollcall auth grant-sync --cluster eu-1 orders 'team-a-*'")
     require("user name is empty" in terminal.refusal("kubectl exec rollcall-0 -- rollcall kv get content"), "the restores have lost the users")
-    terminal.require_all_commands(PLAIN_INSTALL, PLAIN_FUNCTION)
+    terminal.require_all_commands(FUNCTION, ACCOUNT)
 
 
-def _follow(node: Node, terminal: Terminal, values: str = "") -> None:
+def _follow(node: Node, terminal: Terminal, values: str) -> None:
     require(terminal.run("rollcall members").split().count("voter") == 3, "there are not three voters")
     terminal.run(f"{UPGRADE} --set dns.enabled=true,dns.clusterIP=10.96.0.53,backups.enabled=true -f -", values)
     node.await_rollout("statefulset/rollcall")
-    orders = _sidecars(node, terminal)
+    orders = _sidecars(node, terminal, by_account="serviceAccounts" in values)
     _dns(node, terminal)
     _copy_backup(node, terminal)
     voters.restore_twice(node, terminal)
@@ -65,8 +71,8 @@ def _await_listed(node: Node, terminal: Terminal) -> None:
     node.until("the registry lists the pods of orders, and no others", is_listed)
 
 
-def _sidecars(node: Node, terminal: Terminal) -> Deployment:
-    terminal.paste("injection.enabled=true")
+def _sidecars(node: Node, terminal: Terminal, *, by_account: bool) -> Deployment:
+    terminal.run(block("injection.enabled=true").replace(ACCOUNT, ACCOUNT if by_account else ""))
     text = "apiVersion: v1\nkind: Pod\n" + block("rollcall.dev/service: orders").replace("metadata:", "metadata:\n  name: orders", 1)
     node.until("pods get an agent", lambda: "initContainers" in terminal.run("kubectl create --dry-run=server -f - -o json", text))
     # The API server loads the policy that refuses pods apart from the one that changes them.
@@ -87,15 +93,16 @@ def _sidecars(node: Node, terminal: Terminal) -> Deployment:
     orders.await_end(old)
     _await_listed(node, terminal)
     require("blue,v2" in terminal.run("kubectl exec deployment/orders -c rollcall -- rollcall instances orders"), "the sidecar lists no tags")
-    _run_job(node, "default")
+    _run_job(node, "default", "orders")
     return orders
 
 
-def _run_job(node: Node, namespace: str) -> None:
+def _run_job(node: Node, namespace: str, account: str = "default") -> None:
     """A Job looks a service up at its sidecar, and completes."""
     lookup = {"name": "report", "image": APPLICATION, "command": ["curl", "-fsS", "--retry", "100", "localhost:2379/v1/services"]}
     node.apply({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "report", "namespace": namespace}, "spec": {"template": {
-        "metadata": {"labels": {"rollcall.dev/service": "orders"}}, "spec": {"restartPolicy": "Never", "containers": [lookup]}}}})
+        "metadata": {"labels": {"rollcall.dev/service": "orders"}},
+        "spec": {"serviceAccountName": account, "restartPolicy": "Never", "containers": [lookup]}}}})
     node.run("kubectl", "-n", namespace, "wait", "--for=condition=complete", "--timeout=9m", "job/report")
     require('"services"' in node.run("kubectl", "-n", namespace, "logs", "job/report"), "the Job has got no list")
 

@@ -147,6 +147,8 @@ class Node:
             self.run("helm", "uninstall", release)
         self.run("kubectl", "delete", "--all", "deployments,statefulsets,jobs,pods,pdb,networkpolicies,resourcequotas,secrets,pvc,pv")
         self.run("kubectl", "delete", "services", "--field-selector=metadata.name!=kubernetes")
+        self.run("kubectl", "delete", "serviceaccounts", "--field-selector=metadata.name!=default")
+        self.run("kubectl", "delete", "configmaps,roles,rolebindings", "--selector=app.kubernetes.io/name=rollcall")
         self.run("kubectl", "delete", "namespace", "shop", "--ignore-not-found")
         # Unlike a hostPath, a local volume gets the pod's fsGroup.
         here = {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}

@@ -26,7 +26,8 @@ def manifests(node: Node, terminal: Terminal) -> None:
 
 def deployments(node: Node, terminal: Terminal) -> None:
     """Restarts Deployments of one and three replicas, with the sync and with injected agents."""
-    terminal.run(f"helm install rollcall {CHART} --set voters=1,injection.enabled=true,sync.enabled=true --wait")
+    values = "voters=1,injection.enabled=true,serviceAccounts.default/default={injected},sync.enabled=true,sync.services={synced}"
+    terminal.run(f"helm install rollcall {CHART} --set '{values}' --wait")
     node.apply(service("synced", register="true"))
     with gateway(node):
         _restart(node, Deployment(node, "synced", template("synced", injected=False, env=SLOW_START)))

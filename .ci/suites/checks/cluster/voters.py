@@ -89,3 +89,22 @@ def upgrade(node: Node, terminal: Terminal) -> None:
     terminal.run(block("voters=5").replace("voters=5", "voters=3"))
     await_voters(node, terminal, 3)
     require_content(terminal, "older")
+
+
+def move(node: Node, terminal: Terminal) -> None:
+    """Upgrades an open installation of the last release, and moves its store to a release with service accounts."""
+    terminal.paste("rollcall() { kubectl")
+    terminal.run(f"helm install rollcall {node.work}/released-chart.tgz --set voters=1,image={IMAGE},environment.ROLLCALL_INSECURE=true --wait")
+    require("not secure" in terminal.run("helm upgrade rollcall deploy/helm/rollcall --set voters=1 --wait"), "the notes do not warn")
+    require("Forbidden" in terminal.refusal("kubectl apply --dry-run=server -f deploy/kubernetes/rollcall.yaml"), "the manifest would replace the voters")
+    save(terminal, "open")
+    terminal.run("helm uninstall rollcall --wait")
+    require("no authority" in terminal.refusal("helm install rollcall deploy/helm/rollcall"), "the chart takes over the volumes")
+    terminal.run("kubectl delete pvc -l app.kubernetes.io/instance=rollcall")
+    terminal.run("helm install rollcall deploy/helm/rollcall --wait")
+    copy_to_voters(terminal, "open", 3)
+    restore(terminal)
+    await_voters(node, terminal, 3)
+    require_content(terminal, "open")
+    status = node.run("curl", "-sk", "-o/dev/null", "-w%{http_code}", "https://rollcall.default.svc:2379/v1/services")
+    require(status == "401", f"a stranger gets the status {status}")

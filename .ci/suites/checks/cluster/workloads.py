@@ -60,8 +60,9 @@ class Deployment:
 
 @contextlib.contextmanager
 def gateway(node: Node) -> Iterator[None]:
-    """Runs an Envoy without retries on the node, with an agent that has joined the voters' Service."""
-    node.start("gateway-agent", ROLLCALL, "agent", "--name=gateway", "--join=rollcall.default.svc:2379", "--data-dir=/run/gateway")
+    """Runs an Envoy without retries on the node, with an agent that an invitation admits."""
+    invitation = node.run("kubectl", "exec", "rollcall-0", "--", "rollcall", "invite", "--name=gateway").strip()
+    node.start("gateway-agent", ROLLCALL, "agent", "--name=gateway", f"--join={invitation}", "--data-dir=/run/gateway")
     node.until("the gateway's agent is ready", lambda: send("127.0.0.1", 2379, "/readyz"))
     (node.work / "envoy.json").write_text(node.run(ROLLCALL, "xds", "bootstrap", "envoy", "--no-resilience"))
     node.start("envoy", "envoy", "-c", "envoy.json", "--concurrency", "1", "--disable-hot-restart")

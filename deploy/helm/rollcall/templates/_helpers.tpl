@@ -16,9 +16,11 @@ app.kubernetes.io/instance: {{ include "rollcall.name" . | quote }}
 
 {{/* The addresses of the store, for pods of any namespace. */}}
 {{- define "rollcall.members" -}}
-{{- if not (or .Values.voters .Values.join) }}{{ fail "this release has no voters: set join to the addresses of the members" }}{{ end }}
-{{- $own := printf "%s.%s.svc:2379" (include "rollcall.name" .) .Release.Namespace }}
-{{- include "rollcall.joinUrls" (dict "join" (.Values.join | default $own) "certificates" .Values.certificates) }}
+{{- if not (or .Values.voters .Values.join .Values.votersOf) }}
+{{- fail "this release has no voters: set votersOf to the release that has them, or set join to the addresses of the members" }}
+{{- end }}
+{{- $release := .Values.votersOf | default (include "rollcall.release" .) }}
+{{- include "rollcall.joinUrls" (dict "join" .Values.join "votersOf" $release "certificates" .Values.certificates) }}
 {{- end }}
 
 {{/* "helm upgrade --reuse-values" leaves out the defaults of values that are new in a chart, so the templates repeat them. */}}
@@ -52,7 +54,7 @@ Not empty if this upgrade or an earlier one has added voters. These must not fou
 {{- end }}
 {{- end }}
 
-{{- define "rollcall.scheme" }}{{ ternary "https" "http" (ne .Values.certificates "") }}{{ end }}
+{{- define "rollcall.scheme" }}{{ ternary "http" "https" (eq (include "rollcall.trust" .) "plain") }}{{ end }}
 
 {{/* The nodes on which the voters, the sync and the Job may run, each field on a new line. */}}
 {{- define "rollcall.placement" -}}

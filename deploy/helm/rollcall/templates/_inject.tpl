@@ -195,6 +195,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 
 {{/* Sets "user", "certificates", and the "volumes" of the agent. */}}
 {{- define "rollcall.inject.credentials" }}
+{{- if and .sidecar.volumes (pick .given "user" "secret" "certificates") }}{{ fail .sidecar.problems.credentials }}{{ end }}
 {{- $user := get .given "user" }}
 {{- range .sidecar.users }}
   {{- if regexMatch .pattern $.service }}{{ $user = $user | default .name }}{{ end }}
@@ -279,7 +280,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- $ports := list (dict "containerPort" .metricsPort) }}
 {{- if not (has "rollcall-agent" .portNames) }}{{ $_ := set (first $ports) "name" "rollcall-agent" }}{{ end }}
 {{- if .pod.spec.hostNetwork }}{{ $ports = append $ports (dict "containerPort" .agentPort) }}{{ end }}
-{{- $mounts := list }}
+{{- $mounts := .sidecar.mounts }}
 {{- range .volumes }}
   {{- $mounts = append $mounts (dict "name" .name "mountPath" (replace "rollcall-" "/" .name) "readOnly" true) }}
 {{- end }}
@@ -311,7 +312,7 @@ The steps and their names are those of _policy.tpl. InjectionIT compares the res
 {{- end }}
 {{- $pullSecrets := list }}
 {{- range .root.Values.imagePullSecrets }}{{ $pullSecrets = append $pullSecrets (dict "name" .) }}{{ end }}
-{{- range $field, $items := dict "volumes" .volumes "imagePullSecrets" $pullSecrets }}
+{{- range $field, $items := dict "volumes" (concat .sidecar.volumes .volumes) "imagePullSecrets" $pullSecrets }}
   {{- $names := list }}
   {{- range get $spec $field | default list }}{{ $names = append $names .name }}{{ end }}
   {{- range $items }}

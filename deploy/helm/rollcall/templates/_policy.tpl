@@ -197,6 +197,9 @@ A variable is evaluated when it is used, so those after "malformed" can rely on 
     {{- if not .root.Values.join }}
     : variables.spec.dnsPolicy == 'Default' || variables.hostNetwork && variables.spec.dnsPolicy == 'ClusterFirst' ? {{ quote $problems.dns }}
     {{- end }}
+    {{- if $sidecar.volumes }}
+    : ['user', 'secret', 'certificates'].exists(name, 'rollcall.dev/' + name in variables.given) ? {{ quote $problems.credentials }}
+    {{- end }}
     {{- if (.root.Values.auth).enabled }}
     : variables.user == '' ? {{ quote $problems.user }}
     {{- end }}

@@ -6,6 +6,7 @@ Takes the root context.
 {{- $values := .Values.injection | default dict }}
 {{- $agent := dict "image" ($values.image | default .Values.image) "native" $values.native "resources" $values.resources }}
 {{- $_ := set $agent "join" (include "rollcall.members" .) }}
+{{- $_ = set $agent "votersOf" (include "rollcall.votersOf" .) }}
 {{- $container := include "rollcall.agent" $agent | fromYamlArray | first }}
 {{- $_ = set $container "imagePullPolicy" .Values.imagePullPolicy }}
 {{- $minMiB := ternary 96 48 (not (include "rollcall.isNative" $agent)) }}
@@ -17,6 +18,9 @@ Takes the root context.
 {{- $octet := "(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])" }}
 release: {{ include "rollcall.release" . | quote }}
 container: {{ toJson $container }}
+{{- /* The volumes that every agent has, and their mounts. */}}
+volumes: {{ ternary (include "rollcall.agentVolumes" $agent.votersOf | fromYamlArray) list (ne $agent.votersOf "") | toJson }}
+mounts: {{ $container.volumeMounts | default list | toJson }}
 env:
   - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
   - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
@@ -111,6 +115,7 @@ problems:
   metricsPort: "annotation rollcall.dev/metrics-port: use a free port from 1024 to 65535"
   dns: "the agent cannot resolve the name of the voters with this dnsPolicy: use ClusterFirstWithHostNet"
   user: "the service has no user: add it to the value auth.services of the chart, or set the annotation rollcall.dev/secret"
+  credentials: "the annotations rollcall.dev/user, rollcall.dev/secret and rollcall.dev/certificates have no effect, because the pod joins by its ServiceAccount: remove them"
   minMemory: "annotation rollcall.dev/memory-limit: the agent needs at least {{ $minMiB }}Mi"
   memory: "the agent would request more memory than its limit: change the annotation rollcall.dev/memory-request or rollcall.dev/memory-limit"
   cpu: "the agent would request more CPU than its limit: change the annotation rollcall.dev/cpu-request or rollcall.dev/cpu-limit"
@@ -131,7 +136,7 @@ problems:
 {{- if and (not $api) (semverCompare ">=1.36.0-0" .Capabilities.KubeVersion.Version) }}{{ $api = "admissionregistration.k8s.io/v1" }}{{ end }}
 {{- if eq $enabled "true" }}
   {{- required "injection.enabled needs MutatingAdmissionPolicy: use Kubernetes 1.36, enable it in 1.34 or 1.35, or use the template rollcall.inject" $api }}
-{{- else if and (eq $enabled "auto") (or .Values.voters .Values.join) }}
+{{- else if and (eq $enabled "auto") (or .Values.voters .Values.join .Values.votersOf) }}
   {{- $api }}
 {{- end }}
 {{- end }}

@@ -1,4 +1,12 @@
 {{- if .Values.example }}
+{{- $votersOf := include "rollcall.votersOf" . }}
+{{- if $votersOf }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: web
+---
+{{- end }}
 # A service with an agent in each pod.
 apiVersion: apps/v1
 kind: Deployment
@@ -12,10 +20,14 @@ spec:
     metadata:
       labels: { app: web }
     spec:
+      {{- if $votersOf }}
+      serviceAccountName: web
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       initContainers:
-        {{- $agent := dict "image" .Values.image "join" (printf "%s:2379" (include "rollcall.name" .)) "service" "web" "port" 8080 }}
+        {{- $agent := dict "image" .Values.image "votersOf" $votersOf "service" "web" "port" 8080 }}
+        {{- if not $votersOf }}{{ $_ := set $agent "join" (printf "%s:2379" (include "rollcall.name" .)) }}{{ end }}
         {{- if (.Values.auth).enabled }}
         {{- if not (has "web" .Values.auth.services) }}{{ fail "the example needs its user: add web to auth.services" }}{{ end }}
         {{- $_ := set $agent "user" "web" }}
@@ -43,6 +55,9 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
+        {{- with $votersOf }}
+        {{- include "rollcall.agentVolumes" . | nindent 8 }}
+        {{- end }}
         {{- if .Values.certificates }}
         - name: rollcall-certificates
           secret:

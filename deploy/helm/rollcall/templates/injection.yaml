@@ -107,13 +107,20 @@ spec:
           'containerPort': dyn(variables.metricsPort),
           'name': dyn(variables.allPorts.exists(p, p.?name.orValue('') == 'rollcall-agent') ? '' : 'rollcall-agent')
         }] + (variables.hostNetwork ? [{'containerPort': dyn(variables.agentPort)}] : [])
-    - name: volumes
+    - name: podVolumes
       expression: >-
         (variables.certificates == '' ? [] : [{'name': dyn('rollcall-certificates'), 'secret': dyn({
           'secretName': dyn(variables.certificates), 'items': dyn({{ toJson $sidecar.certificates.items }})})}])
         + (variables.user == '' ? [] : [{'name': dyn('rollcall-password'), 'secret': dyn({
           'secretName': variables.given[?'rollcall.dev/secret'].orValue('{{ $sidecar.secretPrefix }}' + variables.user)})}])
         + (size(variables.reporting) == 0 ? [] : [{{ include "rollcall.cel" $sidecar.execProbe.volume }}])
+    - name: volumes
+      expression: >-
+        dyn({{ include "rollcall.cel" $sidecar.volumes }}) + dyn(variables.podVolumes)
+    - name: mounts
+      expression: >-
+        dyn({{ include "rollcall.cel" $sidecar.mounts }}) + dyn(variables.podVolumes.map(v,
+          {'name': dyn(v.name), 'mountPath': dyn(v.name.replace('rollcall-', '/')), 'readOnly': dyn(true)}))
     - name: imagePullSecrets
       expression: >-
         dyn({{ toJson (.Values.imagePullSecrets | default list) }}).map(name, {'name': name})
@@ -135,7 +142,7 @@ spec:
             .map(field, JSONPatch{op: 'add', path: '/spec/' + field, value: []})
           + [
             JSONPatch{op: 'add', path: '/metadata/annotations/rollcall.dev~1release', value: variables.release},
-            JSONPatch{op: 'add', path: '/spec/initContainers/0', value: {{ include "rollcall.cel" (omit $sidecar.container "env" "ports") }}},
+            JSONPatch{op: 'add', path: '/spec/initContainers/0', value: {{ include "rollcall.cel" (omit $sidecar.container "env" "ports" "volumeMounts") }}},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/args', value: variables.args},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/env', value: variables.env},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/ports', value: variables.ports},
@@ -146,8 +153,7 @@ spec:
               value: '/livez?listed=' + variables.given[?'rollcall.dev/listing-timeout'].orValue('{{ $sidecar.listingTimeout }}')},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/resources/requests', value: variables.requests},
             JSONPatch{op: 'add', path: '/spec/initContainers/0/resources/limits', value: variables.limits},
-            JSONPatch{op: 'add', path: '/spec/initContainers/0/volumeMounts', value: variables.volumes.map(v,
-              {'name': dyn(v.name), 'mountPath': dyn(v.name.replace('rollcall-', '/')), 'readOnly': dyn(true)})},
+            JSONPatch{op: 'add', path: '/spec/initContainers/0/volumeMounts', value: variables.mounts},
             JSONPatch{op: 'add', path: '/spec/terminationGracePeriodSeconds',
               value: variables.spec.terminationGracePeriodSeconds + (size(variables.delayed) > 0 ? variables.drainSeconds : 0)}
           ]

@@ -1,7 +1,9 @@
 {{- $backups := .Values.backups | default dict }}
 {{- if $backups.restore }}
 {{- if not .Values.voters }}{{ fail "backups.restore needs voters: set it in the release that has them" }}{{ end }}
-{{- range splitList "," (include "rollcall.initialCluster" .) }}
+{{- $accounts := include "rollcall.votersOf" . }}
+{{- $directory := (.Values.environment).ROLLCALL_DATA_DIR | default "/data/rollcall" }}
+{{- range $index, $_ := splitList "," (include "rollcall.initialCluster" .) }}
 {{- $voter := splitn "=" 2 . }}
 {{- if lookup "batch/v1" "Job" $.Release.Namespace (print "restore-" $voter._0) }}
 ---
@@ -56,17 +58,26 @@ spec:
           imagePullPolicy: {{ $.Values.imagePullPolicy }}
           env:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+          {{- if $accounts }}
+          # The first voter starts the restored cluster with a new key. The others join it without a store: they run the same command
+          # only so that they keep their store if the file is wrong, or the voter still runs.
+          command:
+            - /bin/sh
+            - -c
+            - /opt/rollcall/bin/rollcall "$@" && cd "$0" && rm -rf identity{{ if $index }} log.db* log.end state-*.db*{{ end }}
+            - {{ quote $directory }}
+          {{- end }}
           args:
             - snapshot
             - restore
             - {{ $backups.restore | replace "$" "$$" | quote }}
             - --name={{ $voter._0 }}
-            - --data-dir={{ ($.Values.environment).ROLLCALL_DATA_DIR | default "/data/rollcall" }}
+            - --data-dir={{ $directory }}
             - --replace
             {{- /* A second restore has to pass the revisions that clients have seen since the first one. Revisions have 43 bits. */}}
             - --bump-revision={{ min $.Release.Revision 1000 | mul 1000000000 }}
             - --mark-compacted
-            - --initial-cluster={{ include "rollcall.initialCluster" $ }}
+            - --initial-cluster={{ ternary (include "rollcall.initialCluster" $) . (not $accounts) }}
             - --initial-advertise-peer-urls={{ $voter._1 }}
           resources:
             {{- toYaml $.Values.resources | nindent 12 }}

@@ -9,7 +9,11 @@
 {{- $namespaces := $sync.namespaces | default list | uniq }}
 {{- if ne (empty $sync.user) (empty $sync.secret) }}{{ fail "sync.user and sync.secret belong together: set both or neither" }}{{ end }}
 {{- $ownUser := include "rollcall.syncUser" . }}
-{{- if and $sync.services (not $ownUser) }}{{ fail "sync.services limits the user that the chart creates: set auth.enabled, and no sync.user" }}{{ end }}
+{{- $votersOf := include "rollcall.votersOf" . }}
+{{- if and $votersOf $sync.user }}{{ fail "the sync joins by its ServiceAccount: remove sync.user and sync.secret" }}{{ end }}
+{{- if and $sync.services (not $ownUser) (not $votersOf) }}
+{{- fail "sync.services limits the user that the chart creates: set auth.enabled, and no sync.user" }}
+{{- end }}
 {{- $user := $sync.user | default $ownUser }}
 apiVersion: v1
 kind: ServiceAccount
@@ -100,6 +104,13 @@ spec:
           labelSelector:
             matchLabels:
               {{- include "rollcall.syncLabels" . | nindent 14 }}
+      {{- if $votersOf }}
+      # The sync has the rights of this agent.
+      initContainers:
+        {{- $agent := dict "image" $image "native" false "votersOf" $votersOf "join" .Values.join "metricsPort" 12381 }}
+        {{- $container := omit (include "rollcall.agent" $agent | fromYamlArray | first) "lifecycle" "readinessProbe" }}
+        {{- toYaml (list (set $container "imagePullPolicy" .Values.imagePullPolicy)) | nindent 8 }}
+      {{- end }}
       containers:
         - name: sync
           image: {{ quote $image }}
@@ -119,7 +130,7 @@ spec:
             - --password-file=/password/password
             {{- end }}
           env:
-            - { name: ROLLCALL_ENDPOINTS, value: {{ include "rollcall.members" . | quote }} }
+            - { name: ROLLCALL_ENDPOINTS, value: {{ ternary (include "rollcall.members" .) "http://localhost:2379" (not $votersOf) | quote }} }
             {{- if .Values.certificates }}
             - { name: ROLLCALL_CACERT, value: /certificates/ca.crt }
             - { name: ROLLCALL_CERT, value: /certificates/agent.crt }
@@ -141,7 +152,10 @@ spec:
             {{- toYaml (mergeOverwrite $resources ($sync.resources | default dict)) | nindent 12 }}
           securityContext:
             {{- include "rollcall.securityContext" . | nindent 12 }}
-      {{- if or .Values.certificates $user }}
+      {{- if $votersOf }}
+      volumes:
+        {{- include "rollcall.agentVolumes" $votersOf | nindent 8 }}
+      {{- else if or .Values.certificates $user }}
           volumeMounts:
             {{- if .Values.certificates }}
             - { name: certificates, mountPath: /certificates, readOnly: true }

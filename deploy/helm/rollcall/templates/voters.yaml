@@ -5,6 +5,8 @@
 {{- end }}
 {{- if .Values.voters }}
 {{- $backupClaim := and $backups.enabled $backups.existingClaim }}
+{{- $trust := include "rollcall.trust" . }}
+{{- $accounts := eq $trust "accounts" }}
 {{- $environment := dict }}
 {{- if $dns.enabled }}
 {{- $_ := set $environment "ROLLCALL_DNS_LISTEN" "0.0.0.0:8600" }}
@@ -19,6 +21,7 @@
 {{- if hasKey $environment $name }}{{ fail (printf "environment.%s is also set by dns or backups: remove it" $name) }}{{ end }}
 {{- $_ := set $environment $name $value }}
 {{- end }}
+{{- if eq $trust "plain" }}{{ $_ := set $environment "ROLLCALL_INSECURE" "true" }}{{ end }}
 {{- if and (include "rollcall.hasGrown" .) (not (hasKey $environment "ROLLCALL_INITIAL_CLUSTER_STATE")) }}
 {{- $_ := set $environment "ROLLCALL_INITIAL_CLUSTER_STATE" "existing" }}
 {{- end }}
@@ -37,10 +40,17 @@ spec:
   selector:
     matchLabels:
       {{- include "rollcall.labels" . | nindent 6 }}
+      {{- if $accounts }}
+      # A selector cannot change, so the API server refuses this StatefulSet in place of voters that have no authority.
+      rollcall.dev/trust: accounts
+      {{- end }}
   template:
     metadata:
       labels:
         {{- include "rollcall.labels" . | nindent 8 }}
+        {{- if $accounts }}
+        rollcall.dev/trust: accounts
+        {{- end }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -49,6 +59,9 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
+      {{- if $accounts }}
+      serviceAccountName: {{ include "rollcall.name" . | quote }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
@@ -87,8 +100,16 @@ spec:
           env:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: ROLLCALL_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            {{- if $accounts }}
+            # The first pod founds the cluster, and the others join it.
+            - { name: ROLLCALL_JOIN_KUBERNETES, value: {{ include "rollcall.release" . | quote }} }
+            - { name: ROLLCALL_SERVICE_ACCOUNTS_FILE, value: /accounts/accounts.json }
+            - name: ROLLCALL_INITIAL_ADVERTISE_PEER_URLS
+              value: https://$(ROLLCALL_NAME).{{ include "rollcall.name" . }}-peers.$(NAMESPACE).svc:2380
+            {{- else }}
             - name: ROLLCALL_INITIAL_CLUSTER
               value: {{ include "rollcall.initialCluster" . }}
+            {{- end }}
             # A voter whose volume was lost rejoins by itself.
             - { name: ROLLCALL_VOTERS, value: "{{ .Values.voters }}" }
             - name: ROLLCALL_ADVERTISE_CLIENT_URLS
@@ -133,6 +154,10 @@ spec:
             {{- include "rollcall.securityContext" . | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /data }
+            {{- if $accounts }}
+            - { name: rollcall-account, mountPath: /var/run/secrets/rollcall, readOnly: true }
+            - { name: accounts, mountPath: /accounts, readOnly: true }
+            {{- end }}
             {{- if .Values.certificates }}
             - { name: certificates, mountPath: /certificates, readOnly: true }
             {{- end }}
@@ -145,8 +170,12 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-      {{- if or .Values.certificates $auth.enabled $backupClaim .Values.extraVolumes }}
+      {{- if or $accounts .Values.certificates $auth.enabled $backupClaim .Values.extraVolumes }}
       volumes:
+        {{- if $accounts }}
+        {{- include "rollcall.accountVolume" (include "rollcall.release" .) | nindent 8 }}
+        - { name: accounts, configMap: { name: {{ include "rollcall.name" . }}-accounts } }
+        {{- end }}
         {{- if .Values.certificates }}
         - { name: certificates, secret: { secretName: {{ .Values.certificates | quote }}, defaultMode: 0440 } }
         {{- end }}
