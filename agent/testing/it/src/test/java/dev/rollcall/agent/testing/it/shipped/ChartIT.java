@@ -23,10 +23,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -107,7 +109,7 @@ class ChartIT {
     @Test
     void theJobCreatesTheUserWithWhichTheExampleRegistersAndDrains() throws Exception {
         JsonObject values = JsonObject.of(
-                "example", true, "auth", JsonObject.of("enabled", true, "services", JsonArray.of("other", "web")));
+                "example", true, "insecure", true, "auth", JsonObject.of("enabled", true, "services", JsonArray.of("other", "web")));
         kubernetes.install("rollcall", values);
         String password = password("web");
         kubernetes.install("rollcall", values);
@@ -121,6 +123,8 @@ class ChartIT {
                 network,
                 "voter",
                 Map.of(
+                        "ROLLCALL_INSECURE",
+                        "true",
                         "ROLLCALL_LISTEN_CLIENT_URLS",
                         "http://10.9.1.1:2379,http://127.0.0.1:2389",
                         "ROLLCALL_ADVERTISE_CLIENT_URLS",
@@ -149,8 +153,12 @@ class ChartIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"plain, '{}'", "users, 'auth: {enabled: true, services: [a, b]}'"})
-    void upgradesTheChartOfTheLastRelease(String kind, String values) throws Exception {
+    @CsvSource(delimiter = '|', textBlock = """
+            plain | {}                                                      | true | insecure=false | set insecure=true
+            users | auth: {enabled: true, services: [a, b]}                 | true | insecure=false | set insecure=true
+            tls   | {certificates: c, auth: {enabled: true, services: [a]}} |      | certificates=  | set certificates as before
+            """)
+    void upgradesTheChartOfTheLastRelease(String kind, String values, @Nullable String insecure, String change, String advice) throws Exception {
         assumeTrue(Files.exists(Shipped.ROOT.resolve(".git")), "the sources are not in Git: run this in a clone");
         String[] release =
                 Shipped.file(".ci/releases").replaceAll("#.*", "").strip().split(" ", -1);
@@ -169,7 +177,16 @@ class ChartIT {
         String set = APPS + "statefulsets/" + name;
         kubernetes.install(name, directory.resolve("deploy/helm/rollcall"), yaml(values));
 
+        Map<String, String> expected = new HashMap<>(variables(first(pod(kubernetes.get(set)), "containers")));
+        expected.compute("ROLLCALL_INSECURE", (key, none) -> insecure);
+        assertContains(advice, kubernetes.helm(1, "upgrade", name, chart(), "--reuse-values", "--set=" + change));
+        // A tool that only renders the chart does not see the installed voters.
+        JsonObject rendered = yaml(kubernetes.helm("template", name, chart(), "--show-only=templates/voters.yaml")
+.replaceFirst("(?s).*(apiVersion: apps/v1.*?)(\n---.*|$)", "$1"));
+        assertEquals(422, kubernetes.send(ControlPlane.ADMIN_TOKEN, "PUT", set, rendered).statusCode());
+
         kubernetes.install(name, JsonObject.of(), "--reuse-values");
+        assertEquals(expected, variables(first(pod(kubernetes.get(set)), "containers")));
         assertEquals("rollcall:" + version, at(pod(kubernetes.get(set)), "/containers/0/image"));
         JsonObject features =
                 yaml("{dns: {enabled: true}, backups: {enabled: true, existingClaim: b}, sync: {enabled: true}}")
@@ -194,9 +211,14 @@ class ChartIT {
             injection.enabled=true                                          | needs MutatingAdmissionPolicy
             sync.enabled=true,image=rollcall:0.5.0-native                   | set sync.image
             sync.enabled=true,voters=0                                      | set join
-            sync.enabled=true,auth.enabled=true                             | sync.services
+            sync.enabled=true                                               | sync.services
+            sync.enabled=true,auth.enabled=true,insecure=true               | sync.services
+            auth.enabled=true                                               | list the pods' accounts
+            insecure=true,serviceAccounts.a/b={c}                           | have no effect
+            serviceAccounts.orders={orders}                                 | serviceAccounts
+            votersOf=a/b                                                    | needs voters=0
             sync.enabled=true,sync.user=a                                   | sync.secret
-            auth.enabled=true,auth.namespaces.shop={a}                      | add a to auth.services
+            insecure=true,auth.enabled=true,auth.namespaces.shop={a}        | add a to auth.services
             dns.enabled=true,voters=0                                       | need voters
             backups.enabled=true,environment.ROLLCALL_BACKUP_DIR=/b         | ROLLCALL_BACKUP_DIR
             """)
@@ -205,9 +227,20 @@ class ChartIT {
     }
 
     @Test
+    void votersWithTheirOwnAuthorityKeepIt() throws Exception {
+        kubernetes.install("own", JsonObject.of());
+        kubernetes.patch(CORE + "configmaps/own", yaml("data: {invitation: published}"));
+        for (String change : List.of("--set=insecure=true", "--set=certificates=c")) {
+            assertContains("their own authority", kubernetes.helm(1, "upgrade", "own", chart(), change));
+        }
+        kubernetes.install("own", yaml("serviceAccounts: {a/b: [c]}"));
+        assertEquals("published", at(kubernetes.get(CORE + "configmaps/own"), "/data/invitation"));
+    }
+
+    @Test
     void theSyncMayOnlyDoWhatItsValuesNeed() throws Exception {
         kubernetes.createNamespace("shop");
-        kubernetes.install("least", yaml("sync: {enabled: true, direction: in, namespaces: [shop]}"));
+        kubernetes.install("least", yaml("sync: {enabled: true, services: [a], direction: in, namespaces: [shop]}"));
         String token = kubernetes.token("default", "least-sync");
         String slices = "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices";
         JsonObject slice = yaml("{metadata: {generateName: a}, addressType: IPv4}");
@@ -216,7 +249,7 @@ class ChartIT {
         assertEquals(403, kubernetes.send(token, "POST", slices, slice).statusCode());
         assertEquals(403, kubernetes.send(token, "GET", CORE + "services", null).statusCode());
 
-        kubernetes.install("least", yaml("sync: {enabled: true}"));
+        kubernetes.install("least", yaml("sync: {enabled: true, direction: out}"));
         Await.until(
                 "it may write",
                 () -> kubernetes.send(token, "POST", slices, slice).statusCode() == 201);
@@ -227,7 +260,7 @@ class ChartIT {
 
     @Test
     void eachMonitorSelectsAPortOfItsOwnPods() throws Exception {
-        String text = kubernetes.helm("template", "m", chart(), "--set=monitors.enabled=true,sync.enabled=true");
+        String text = kubernetes.helm("template", "m", chart(), "--set=monitors.enabled=true,sync.enabled=true,sync.direction=out");
         List<JsonObject> all = Stream.of(text.split("(?m)^---$"))
                 .skip(1)
                 .map(InjectionIT::yaml)

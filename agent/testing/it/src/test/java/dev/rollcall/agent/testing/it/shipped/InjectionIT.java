@@ -195,6 +195,22 @@ class InjectionIT {
     }
 
     @Test
+    void thePolicyAndTheTemplateAgreeOnServiceAccounts() throws Exception {
+        kubernetes.createNamespace("c");
+        JsonObject values = yaml("{voters: 0, votersOf: default/plain, insecure: auto, auth: {enabled: false}, injection: {enabled: true}}");
+        kubernetes.install("registry", values, "--namespace=c");
+        JsonObject pod = pod("{given: {release: c/registry}, spec: {containers: [{ports: [{containerPort: 1}], readinessProbe: {exec: {command: [a]}}}]}}");
+        Await.until("the release is active", () -> admit("c", pod).body().contains("plain.default.svc:2379"));
+        JsonObject stored = admitted(admit("c", pod)).getJsonObject("spec");
+        assertEquals("rollcall:default/plain", at(stored, "/volumes/0/projected/sources/0/serviceAccountToken/audience"));
+        assertEquals(stored, admitted(admit("c", yaml(render(0, pod, values, "c")))).getJsonObject("spec"));
+
+        JsonObject withUser = pod("given: {release: c/registry, user: u}");
+        Await.until("a user is refused", () -> admit("c", withUser).body().contains("joins by its ServiceAccount"));
+        assertContains("joins by its ServiceAccount", render(1, withUser, values, "c"));
+    }
+
+    @Test
     void theMonitorOfSidecarsFindsAnInjectedPod() throws Exception {
         String monitors = kubernetes.helm(
                 "template", "registry", "" + ControlPlane.CHART, "--set=monitors.enabled=true,voters=0");
@@ -243,14 +259,19 @@ class InjectionIT {
     }
 
     private static String render(int exitCode, JsonObject pod) throws Exception {
+        return render(exitCode, pod, VALUES, "default");
+    }
+
+    private static String render(int exitCode, JsonObject pod, JsonObject ofChart, String namespace) throws Exception {
         Path values = Files.writeString(
                 parent.resolveSibling("values.json"),
-                JsonObject.of("rollcall", VALUES, "pods", JsonArray.of(pod)).encode());
+                JsonObject.of("rollcall", ofChart, "pods", JsonArray.of(pod)).encode());
         return kubernetes.helm(
                 exitCode,
                 "template",
                 "" + parent,
                 "--values=" + values,
+                "--namespace=" + namespace,
                 "--show-only=templates/injected.yaml",
                 "--kube-version=1.34.0");
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.testing.it.AgentProcess;
+import dev.rollcall.agent.testing.it.ControlPlane;
 import dev.rollcall.agent.testing.it.LongTest;
 import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonObject;
@@ -25,11 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the voters of the Helm chart with TLS, with the variables and the probe of its manifest and the names of Kubernetes. */
+/** Runs the voters of the Helm chart with an outside authority, with the variables and the probe of its manifest and the names of Kubernetes. */
 @LongTest
 class KubernetesIT {
     private static final int VOTERS = 3;
-    private static final Path MANIFEST = Path.of("../../../deploy/kubernetes/rollcall.yaml");
     private static final Pattern VARIABLE = Pattern.compile("name: (ROLLCALL_\\w+),?\\s+value: \"?([^\\s\"]+)");
     private static final Pattern PROBE = Pattern.compile("readinessProbe: \\{ httpGet: \\{ path: (\\S+),");
 
@@ -43,9 +43,9 @@ class KubernetesIT {
 
     @BeforeEach
     void start() throws Exception {
-        Program.assume("curl");
+        List.of("curl", "helm").forEach(Program::assume);
         network = new PodNetwork(directory);
-        manifest = Files.readString(MANIFEST);
+        manifest = Program.run(0, List.of("helm", "template", "rollcall", "" + ControlPlane.CHART, "--kube-version=1.34.0", "--set=certificates=rollcall"));
         // Without the cluster domain, in which the reverse names end.
         rollcall(0, "certs", "init", "--hosts=*.rollcall-peers.default.svc", "--directory=" + file("certs"));
         for (int pod = 0; pod < VOTERS; pod++) {
@@ -77,8 +77,9 @@ class KubernetesIT {
         for (Matcher found = VARIABLE.matcher(manifest); found.find(); ) {
             String value = found.group(2).replace("$(NAMESPACE)", "default");
             value = value.replace("$(ROLLCALL_NAME)", "rollcall-" + pod);
-            variables.put(
-                    found.group(1), found.group(1).contains("METRICS") ? value : value.replace("http:", "https:"));
+            if (!found.group(1).matches("ROLLCALL_(CERTS_DIR|ENDPOINTS|CACERT|CERT|KEY)")) {
+                variables.put(found.group(1), value);
+            }
         }
         return variables;
     }

@@ -5,6 +5,7 @@ import dev.rollcall.agent.testing.it.ControlPlane;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.json.pointer.JsonPointer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,8 +16,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Turns a container of a stored pod into command lines, with the variables and the Secrets that a kubelet would give it. */
+/** Turns a container of a stored pod into command lines, with the variables and the volumes that a kubelet would give it. */
 final class PodContainer {
     private static final Pattern REFERENCE = Pattern.compile("\\$\\$|\\$\\((\\w+)\\)");
     private static final String ENTRY_POINT = "/opt/rollcall/bin/rollcall";
@@ -85,40 +88,74 @@ final class PodContainer {
             Path directory = Files.createDirectories(Path.of(root + mount.getString("mountPath")));
             replace("=" + mount.getString("mountPath"), "=" + directory);
             for (JsonObject volume : objects(pod.getJsonObject("spec"), "volumes")) {
-                if (volume.getString("name").equals(mount.getString("name"))) {
-                    writeSecrets(kubernetes, volume, directory);
+                // No test reads the volume that the API server adds.
+                String name = volume.getString("name");
+                if (name.equals(mount.getString("name")) && !name.startsWith("kube-api-access-")) {
+                    write(kubernetes, volume, directory);
                 }
             }
         }
         return this;
     }
 
-    private void writeSecrets(ControlPlane kubernetes, JsonObject volume, Path directory) throws Exception {
+    private void write(ControlPlane kubernetes, JsonObject volume, Path directory) throws Exception {
         for (JsonObject source : objects(volume.getJsonObject("projected", JsonObject.of()), "sources")) {
-            writeSecrets(kubernetes, source, directory);
+            write(kubernetes, source, directory);
         }
-        JsonObject secret = volume.getJsonObject("secret");
-        if (secret == null) {
+        JsonObject token = volume.getJsonObject("serviceAccountToken");
+        if (token != null) {
+            Files.writeString(directory.resolve(token.getString("path")), token(kubernetes, token.getString("audience")));
+        }
+        boolean secret = volume.containsKey("secret");
+        JsonObject source = volume.getJsonObject(secret ? "secret" : "configMap");
+        if (source == null) {
             return;
         }
-        String name = secret.getString("secretName", secret.getString("name"));
+        String name = source.getString("secretName", source.getString("name"));
         JsonObject data = kubernetes
-                .get("/api/v1/namespaces/" + field("metadata.namespace") + "/secrets/" + name)
+                .get(namespace() + (secret ? "/secrets/" : "/configmaps/") + name)
                 .getJsonObject("data");
-        List<JsonObject> items = secret.containsKey("items")
-                ? objects(secret, "items")
+        List<JsonObject> items = source.containsKey("items")
+                ? objects(source, "items")
                 : data.fieldNames().stream()
                         .map(key -> JsonObject.of("key", key, "path", key))
                         .toList();
         for (JsonObject item : items) {
+            String text = data.getString(item.getString("key"));
             Files.write(
                     directory.resolve(item.getString("path")),
-                    Base64.getDecoder().decode(data.getString(item.getString("key"))));
+                    secret ? Base64.getDecoder().decode(text) : text.getBytes(StandardCharsets.UTF_8));
         }
+    }
+
+    /** Returns a token of the pod's account that is bound to the pod. A null audience is that of the API server. */
+    String token(ControlPlane kubernetes, @Nullable String audience) throws Exception {
+        JsonObject request = JsonObject.of("audiences", audience == null ? null : JsonArray.of(audience))
+                .put("boundObjectRef", JsonObject.of("kind", "Pod", "apiVersion", "v1", "name", field("metadata.name")));
+        String path = namespace() + "/serviceaccounts/" + field("spec.serviceAccountName") + "/token";
+        return (String) at(kubernetes.create(path, JsonObject.of("spec", request)), "/status/token");
+    }
+
+    private String namespace() {
+        return "/api/v1/namespaces/" + field("metadata.namespace");
     }
 
     String[] command() {
         return line(ENTRY_POINT, arguments());
+    }
+
+    /** Returns the line of a container whose command is a shell's script, which finds Rollcall as in the image. */
+    String[] script() {
+        String program = "'" + String.join("' '", AgentProcess.rollcall()) + "'";
+        List<String> words = Stream.concat(spec.getJsonArray("command").stream(), spec.getJsonArray("args").stream())
+                .map(word -> expand((String) word).replace(ENTRY_POINT, program))
+                .toList();
+        return line(words.get(0), words.subList(1, words.size()));
+    }
+
+    /** Returns the line that {@code kubectl exec} runs for a command of Rollcall. */
+    List<String> exec(String... words) {
+        return List.of(line(ENTRY_POINT, List.of(words)));
     }
 
     /** Only a hook that begins with the entry point finds Rollcall, so a shell cannot start a second JVM unnoticed. */

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Installs the chart with TLS, users, DNS and backups. Real controllers create the pods, in a namespace with the level
+ * Installs the chart with an outside authority, users, DNS and backups. Real controllers create the pods, in a namespace with the level
  * {@code restricted}. The test does the work of the kubelet: it sets their status, and runs containers and hooks as processes.
  */
 @LongTest
@@ -65,6 +65,7 @@ class SidecarIT {
         kubernetes.startControllers(
                 "deployment", "replicaset", "statefulset", "job", "validatingadmissionpolicy-status-controller");
         kubernetes.createNamespace("shop");
+        kubernetes.createAccount("shop", "orders");
         for (String namespace : List.of("default", "shop")) {
             kubernetes.patch(
                     "/api/v1/namespaces/" + namespace,
@@ -114,7 +115,7 @@ class SidecarIT {
     }
 
     private void createCertificates() throws Exception {
-        String commands = Shipped.snippet(GUIDE, "./rollcall certs init") + Shipped.snippet(MANUAL, "kubectl -n shop");
+        String commands = Shipped.snippet(MANUAL, "./rollcall certs init") + Shipped.snippet(MANUAL, "kubectl -n shop");
         Path certs = directory.resolve("certs");
         AgentProcess.Result result = AgentProcess.command(
                 AgentProcess.currentJar(),

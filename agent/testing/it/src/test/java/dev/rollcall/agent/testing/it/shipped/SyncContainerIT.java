@@ -101,7 +101,7 @@ class SyncContainerIT {
         }
     }
 
-    private static void createService(ControlPlane kubernetes, String name) throws Exception {
+    static void createService(ControlPlane kubernetes, String name) throws Exception {
         kubernetes.create(CORE + "services", yaml("""
                 metadata: { name: %s, annotations: { rollcall.dev/register: "true" } }
                 spec: { ports: [{ port: 80 }] }

@@ -337,7 +337,7 @@ class SyncIT {
             for (String name : List.of("lost", "named")) {
                 api.patch(SERVICES + "/" + name, json("{'spec':{'ports':[{'name':'next','port':80}]}}"));
             }
-            api.install("narrow", json("{'sync':{'enabled':true,'namespaces':['default']}}"));
+            api.install("narrow", json("{'sync':{'enabled':true,'services':['*'],'namespaces':['default']}}"));
             Path config = api.kubeconfig(api.token("default", "narrow-sync"));
             Files.writeString(config, Files.readString(config), StandardCharsets.UTF_16);
             startSync(resolver, "--namespaces=closed,default", "--kubeconfig=" + config)

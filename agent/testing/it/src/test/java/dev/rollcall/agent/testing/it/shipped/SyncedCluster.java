@@ -61,7 +61,7 @@ final class SyncedCluster implements AutoCloseable {
         tokenFile = directory.resolve("token");
         api = new ControlPlane(directory);
         try {
-            api.install("rollcall", json("{'sync':{'enabled':true}}"));
+            api.install("rollcall", json("{'sync':{'enabled':true,'services':['*']}}"));
             pod = api.get("/apis/apps/v1/namespaces/default/deployments/rollcall-sync")
                     .getJsonObject("spec")
                     .getJsonObject("template");
