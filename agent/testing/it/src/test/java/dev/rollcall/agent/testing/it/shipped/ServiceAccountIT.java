@@ -123,12 +123,12 @@ class ServiceAccountIT {
         assertEquals("200", orders.register("team-a-web"));
         assertContains("403", orders.register("payments"));
         assertContains("host:shop.orders", voter.rollcall(0, "auth", "list"));
-        orders.process.close();
 
         Pod reader = sidecar("shop", "reader", "default").start();
         Await.until("the pod looks services up", 120, () -> curl(reader.ports.get(0), "/v1/services").contains("team-a-web"));
         assertContains("403", reader.register("orders"));
         reader.process.close();
+        orders.process.close();
 
         Pod unlisted = sidecar("default", "unlisted", "default").start();
         unlisted.process.await("the ServiceAccount default/default may not join");
