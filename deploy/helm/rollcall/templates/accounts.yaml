@@ -4,6 +4,9 @@
 {{- $hosts := dict }}
 {{- if .Values.example }}{{ $_ := set $hosts (print $namespace "/web") (dict "services" (list "web")) }}{{ end }}
 {{- range $account, $services := .Values.serviceAccounts }}
+  {{- if not (regexMatch "^([*]/[*]|[a-z0-9][a-z0-9-]*/([*]|[a-z0-9][a-z0-9.-]*))$" $account) }}
+    {{- fail (printf "serviceAccounts.%s: use NAMESPACE/NAME, NAMESPACE/* or */*" $account) }}
+  {{- end }}
   {{- /* Helm reads the empty list of --set as a list of one empty text. */}}
   {{- if kindIs "slice" $services }}{{ $_ := set $hosts $account (dict "services" (compact $services)) }}{{ end }}
 {{- end }}

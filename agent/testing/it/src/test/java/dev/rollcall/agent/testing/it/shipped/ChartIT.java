@@ -215,7 +215,7 @@ class ChartIT {
             sync.enabled=true,auth.enabled=true,insecure=true               | sync.services
             auth.enabled=true                                               | list the pods' accounts
             insecure=true,serviceAccounts.a/b={c}                           | have no effect
-            serviceAccounts.orders={orders}                                 | serviceAccounts
+            serviceAccounts.orders={orders}                                 | use NAMESPACE/NAME
             votersOf=a/b                                                    | needs voters=0
             sync.enabled=true,sync.user=a                                   | sync.secret
             insecure=true,auth.enabled=true,auth.namespaces.shop={a}        | add a to auth.services
@@ -270,8 +270,9 @@ class ChartIT {
                 .filter(one -> one.getString("kind").equals("PodMonitor"))
                 .toList()) {
             for (JsonObject owner : all) {
-                Object labels = at(owner, "/spec/template/metadata/labels");
-                if (labels != null && labels.equals(at(monitor, "/spec/selector/matchLabels"))) {
+                if (at(owner, "/spec/template/metadata/labels") instanceof JsonObject labels
+                        && at(monitor, "/spec/selector/matchLabels") instanceof JsonObject selector
+                        && labels.getMap().entrySet().containsAll(selector.getMap().entrySet())) {
                     objects(first(pod(owner), "containers"), "ports").stream()
                             .filter(port ->
                                     port.getValue("name").equals(at(monitor, "/spec/podMetricsEndpoints/0/port")))

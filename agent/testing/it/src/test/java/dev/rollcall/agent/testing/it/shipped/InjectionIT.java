@@ -197,7 +197,7 @@ class InjectionIT {
     @Test
     void thePolicyAndTheTemplateAgreeOnServiceAccounts() throws Exception {
         kubernetes.createNamespace("c");
-        JsonObject values = yaml("{voters: 0, votersOf: default/plain, insecure: auto, auth: {enabled: false}, injection: {enabled: true}}");
+        JsonObject values = yaml("{voters: 0, votersOf: default/plain, insecure: auto, auth: {enabled: false}, injection: {enabled: auto}}");
         kubernetes.install("registry", values, "--namespace=c");
         JsonObject pod = pod("{given: {release: c/registry}, spec: {containers: [{ports: [{containerPort: 1}], readinessProbe: {exec: {command: [a]}}}]}}");
         Await.until("the release is active", () -> admit("c", pod).body().contains("plain.default.svc:2379"));
