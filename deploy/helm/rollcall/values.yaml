@@ -13,7 +13,7 @@ imagePullSecrets: [] # names of Secrets
 environment: {} # ROLLCALL_AUTO_COMPACTION_RETENTION: 8h
 
 # The ServiceAccounts whose pods may join, as NAMESPACE/NAME, NAMESPACE/* or */*, each with the services or prefixes that it may
-# register. The most specific entry counts. With an empty list, its pods may only look services up.
+# register. The most specific entry counts. With an empty list, its pods may only look services up; false removes an entry.
 serviceAccounts: {} # shop/orders: [orders, team-a-*]
 
 # true: nothing is encrypted, and without auth.enabled every pod may change everything. auto: only if the installed voters have no TLS.

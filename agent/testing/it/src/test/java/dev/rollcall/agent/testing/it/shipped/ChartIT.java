@@ -235,6 +235,10 @@ class ChartIT {
         }
         kubernetes.install("own", yaml("serviceAccounts: {a/b: [c]}"));
         assertEquals("published", at(kubernetes.get(CORE + "configmaps/own"), "/data/invitation"));
+
+        kubernetes.helm("upgrade", "own", chart(), "--reuse-values", "--set=serviceAccounts.a/b=false,serviceAccounts.a/*={}");
+        String accounts = (String) at(kubernetes.get(CORE + "configmaps/own-accounts"), "/data/accounts.json");
+        assertEquals(yaml("{voters: default/own, hosts: {a/*: {services: []}}}"), new JsonObject(accounts));
     }
 
     @Test
