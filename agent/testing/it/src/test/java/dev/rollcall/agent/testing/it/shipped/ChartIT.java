@@ -109,7 +109,12 @@ class ChartIT {
     @Test
     void theJobCreatesTheUserWithWhichTheExampleRegistersAndDrains() throws Exception {
         JsonObject values = JsonObject.of(
-                "example", true, "insecure", true, "auth", JsonObject.of("enabled", true, "services", JsonArray.of("other", "web")));
+                "example",
+                true,
+                "insecure",
+                true,
+                "auth",
+                JsonObject.of("enabled", true, "services", JsonArray.of("other", "web")));
         kubernetes.install("rollcall", values);
         String password = password("web");
         kubernetes.install("rollcall", values);
@@ -158,7 +163,8 @@ class ChartIT {
             users | auth: {enabled: true, services: [a, b]}                 | true | insecure=false | set insecure=true
             tls   | {certificates: c, auth: {enabled: true, services: [a]}} |      | certificates=  | set certificates as before
             """)
-    void upgradesTheChartOfTheLastRelease(String kind, String values, @Nullable String insecure, String change, String advice) throws Exception {
+    void upgradesTheChartOfTheLastRelease(
+            String kind, String values, @Nullable String insecure, String change, String advice) throws Exception {
         assumeTrue(Files.exists(Shipped.ROOT.resolve(".git")), "the sources are not in Git: run this in a clone");
         String[] release =
                 Shipped.file(".ci/releases").replaceAll("#.*", "").strip().split(" ", -1);
@@ -181,9 +187,12 @@ class ChartIT {
         expected.compute("ROLLCALL_INSECURE", (key, none) -> insecure);
         assertContains(advice, kubernetes.helm(1, "upgrade", name, chart(), "--reuse-values", "--set=" + change));
         // A tool that only renders the chart does not see the installed voters.
-        JsonObject rendered = yaml(kubernetes.helm("template", name, chart(), "--show-only=templates/voters.yaml")
-.replaceFirst("(?s).*(apiVersion: apps/v1.*?)(\n---.*|$)", "$1"));
-        assertEquals(422, kubernetes.send(ControlPlane.ADMIN_TOKEN, "PUT", set, rendered).statusCode());
+        JsonObject rendered = yaml(kubernetes
+                .helm("template", name, chart(), "--show-only=templates/voters.yaml")
+                .replaceFirst("(?s).*(apiVersion: apps/v1.*?)(\n---.*|$)", "$1"));
+        assertEquals(
+                422,
+                kubernetes.send(ControlPlane.ADMIN_TOKEN, "PUT", set, rendered).statusCode());
 
         kubernetes.install(name, JsonObject.of(), "--reuse-values");
         assertEquals(expected, variables(first(pod(kubernetes.get(set)), "containers")));
@@ -236,7 +245,8 @@ class ChartIT {
         kubernetes.install("own", yaml("serviceAccounts: {a/b: [c]}"));
         assertEquals("published", at(kubernetes.get(CORE + "configmaps/own"), "/data/invitation"));
 
-        kubernetes.helm("upgrade", "own", chart(), "--reuse-values", "--set=serviceAccounts.a/b=false,serviceAccounts.a/*={}");
+        kubernetes.helm(
+                "upgrade", "own", chart(), "--reuse-values", "--set=serviceAccounts.a/b=false,serviceAccounts.a/*={}");
         String accounts = (String) at(kubernetes.get(CORE + "configmaps/own-accounts"), "/data/accounts.json");
         assertEquals(yaml("{voters: default/own, hosts: {a/*: {services: []}}}"), new JsonObject(accounts));
     }
@@ -264,7 +274,8 @@ class ChartIT {
 
     @Test
     void eachMonitorSelectsAPortOfItsOwnPods() throws Exception {
-        String text = kubernetes.helm("template", "m", chart(), "--set=monitors.enabled=true,sync.enabled=true,sync.direction=out");
+        String text = kubernetes.helm(
+                "template", "m", chart(), "--set=monitors.enabled=true,sync.enabled=true,sync.direction=out");
         List<JsonObject> all = Stream.of(text.split("(?m)^---$"))
                 .skip(1)
                 .map(InjectionIT::yaml)
@@ -276,7 +287,9 @@ class ChartIT {
             for (JsonObject owner : all) {
                 if (at(owner, "/spec/template/metadata/labels") instanceof JsonObject labels
                         && at(monitor, "/spec/selector/matchLabels") instanceof JsonObject selector
-                        && labels.getMap().entrySet().containsAll(selector.getMap().entrySet())) {
+                        && labels.getMap()
+                                .entrySet()
+                                .containsAll(selector.getMap().entrySet())) {
                     objects(first(pod(owner), "containers"), "ports").stream()
                             .filter(port ->
                                     port.getValue("name").equals(at(monitor, "/spec/podMetricsEndpoints/0/port")))

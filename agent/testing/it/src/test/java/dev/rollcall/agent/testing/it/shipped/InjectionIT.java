@@ -197,13 +197,17 @@ class InjectionIT {
     @Test
     void thePolicyAndTheTemplateAgreeOnServiceAccounts() throws Exception {
         kubernetes.createNamespace("c");
-        JsonObject values = yaml("{voters: 0, votersOf: default/plain, insecure: auto, auth: {enabled: false}, injection: {enabled: auto}}");
+        JsonObject values = yaml(
+                "{voters: 0, votersOf: default/plain, insecure: auto, auth: {enabled: false}, injection: {enabled: auto}}");
         kubernetes.install("registry", values, "--namespace=c");
-        JsonObject pod = pod("{given: {release: c/registry}, spec: {containers: [{ports: [{containerPort: 1}], readinessProbe: {exec: {command: [a]}}}]}}");
+        JsonObject pod = pod(
+                "{given: {release: c/registry}, spec: {containers: [{ports: [{containerPort: 1}], readinessProbe: {exec: {command: [a]}}}]}}");
         Await.until("the release is active", () -> admit("c", pod).body().contains("plain.default.svc:2379"));
         JsonObject stored = admitted(admit("c", pod)).getJsonObject("spec");
-        assertEquals("rollcall:default/plain", at(stored, "/volumes/0/projected/sources/0/serviceAccountToken/audience"));
-        assertEquals(stored, admitted(admit("c", yaml(render(0, pod, values, "c")))).getJsonObject("spec"));
+        assertEquals(
+                "rollcall:default/plain", at(stored, "/volumes/0/projected/sources/0/serviceAccountToken/audience"));
+        assertEquals(
+                stored, admitted(admit("c", yaml(render(0, pod, values, "c")))).getJsonObject("spec"));
 
         JsonObject withUser = pod("given: {release: c/registry, user: u}");
         Await.until("a user is refused", () -> admit("c", withUser).body().contains("joins by its ServiceAccount"));

@@ -45,7 +45,15 @@ class KubernetesIT {
     void start() throws Exception {
         List.of("curl", "helm").forEach(Program::assume);
         network = new PodNetwork(directory);
-        manifest = Program.run(0, List.of("helm", "template", "rollcall", "" + ControlPlane.CHART, "--kube-version=1.34.0", "--set=certificates=rollcall"));
+        manifest = Program.run(
+                0,
+                List.of(
+                        "helm",
+                        "template",
+                        "rollcall",
+                        "" + ControlPlane.CHART,
+                        "--kube-version=1.34.0",
+                        "--set=certificates=rollcall"));
         // Without the cluster domain, in which the reverse names end.
         rollcall(0, "certs", "init", "--hosts=*.rollcall-peers.default.svc", "--directory=" + file("certs"));
         for (int pod = 0; pod < VOTERS; pod++) {

@@ -104,7 +104,8 @@ final class PodContainer {
         }
         JsonObject token = volume.getJsonObject("serviceAccountToken");
         if (token != null) {
-            Files.writeString(directory.resolve(token.getString("path")), token(kubernetes, token.getString("audience")));
+            Files.writeString(
+                    directory.resolve(token.getString("path")), token(kubernetes, token.getString("audience")));
         }
         boolean secret = volume.containsKey("secret");
         JsonObject source = volume.getJsonObject(secret ? "secret" : "configMap");
@@ -131,7 +132,9 @@ final class PodContainer {
     /** Returns a token of the pod's account that is bound to the pod. A null audience is that of the API server. */
     String token(ControlPlane kubernetes, @Nullable String audience) throws Exception {
         JsonObject request = JsonObject.of("audiences", audience == null ? null : JsonArray.of(audience))
-                .put("boundObjectRef", JsonObject.of("kind", "Pod", "apiVersion", "v1", "name", field("metadata.name")));
+                .put(
+                        "boundObjectRef",
+                        JsonObject.of("kind", "Pod", "apiVersion", "v1", "name", field("metadata.name")));
         String path = namespace() + "/serviceaccounts/" + field("spec.serviceAccountName") + "/token";
         return (String) at(kubernetes.create(path, JsonObject.of("spec", request)), "/status/token");
     }

@@ -67,7 +67,8 @@ class ServiceAccountIT {
             container.variables.put("KUBERNETES_SERVICE_PORT", "" + kubernetes.port());
             container.variables.put("ROLLCALL_KUBERNETES_CREDENTIALS", CREDENTIALS);
             container.variables.put("ROLLCALL_DRAIN_DELAY", "0s");
-            container.variables.replaceAll((name, value) -> value.replaceAll("[\\w-]+\\.rollcall-peers\\.default\\.svc|0\\.0\\.0\\.0", "127.0.0.1")
+            container.variables.replaceAll((name, value) -> value.replaceAll(
+                            "[\\w-]+\\.rollcall-peers\\.default\\.svc|0\\.0\\.0\\.0", "127.0.0.1")
                     .replaceAll(":2379$", ":" + ports.get(0))
                     .replaceAll(":2380$", ":" + ports.get(1))
                     .replaceAll(":1?2381$", ":" + ports.get(2)));
@@ -80,7 +81,10 @@ class ServiceAccountIT {
         }
 
         void awaitReady() {
-            Await.until(root.getFileName() + " is ready", 180, () -> curl(ports.get(2), "/readyz").endsWith("200"));
+            Await.until(
+                    root.getFileName() + " is ready",
+                    180,
+                    () -> curl(ports.get(2), "/readyz").endsWith("200"));
         }
 
         String rollcall(int exitCode, String... words) throws Exception {
@@ -89,7 +93,8 @@ class ServiceAccountIT {
 
         /** Returns the body and the status. */
         String register(String service) throws Exception {
-            return curl(ports.get(0), "/v1/agent/service/register", "-XPUT", "-d{\"Name\":\"" + service + "\",\"Port\":1}");
+            return curl(
+                    ports.get(0), "/v1/agent/service/register", "-XPUT", "-d{\"Name\":\"" + service + "\",\"Port\":1}");
         }
 
         void useToken(String token) throws Exception {
@@ -102,7 +107,8 @@ class ServiceAccountIT {
         List.of("helm", "curl").forEach(Program::assume);
         kubernetes = started(InjectionIT.withPolicies(directory));
         kubernetes.createNamespace("shop");
-        JsonObject authority = yaml("metadata: {name: kube-root-ca.crt}").put("data", JsonObject.of("ca.crt", Files.readString(kubernetes.caFile())));
+        JsonObject authority = yaml("metadata: {name: kube-root-ca.crt}")
+                .put("data", JsonObject.of("ca.crt", Files.readString(kubernetes.caFile())));
         for (String namespace : List.of("default", "shop")) {
             kubernetes.create("/api/v1/namespaces/" + namespace + "/configmaps", authority);
         }
@@ -119,23 +125,34 @@ class ServiceAccountIT {
     void aPodHasOnlyTheRightsOfItsAccount() throws Exception {
         Pod voter = installOneVoter();
         Pod orders = sidecar("shop", "orders", "orders").start();
-        Await.until("orders is registered", 120, () -> voter.rollcall(0, "instances", "orders").contains("127.0.0.1:8080"));
+        Await.until(
+                "orders is registered",
+                120,
+                () -> voter.rollcall(0, "instances", "orders").contains("127.0.0.1:8080"));
         assertEquals("200", orders.register("team-a-web"));
         assertContains("403", orders.register("payments"));
         assertContains("host:shop.orders", voter.rollcall(0, "auth", "list"));
 
         Pod reader = sidecar("shop", "reader", "default").start();
-        Await.until("the pod looks services up", 120, () -> curl(reader.ports.get(0), "/v1/services").contains("team-a-web"));
+        Await.until(
+                "the pod looks services up",
+                120,
+                () -> curl(reader.ports.get(0), "/v1/services").contains("team-a-web"));
         assertContains("403", reader.register("orders"));
         reader.process.close();
         orders.process.close();
 
         Pod unlisted = sidecar("default", "unlisted", "default").start();
         unlisted.process.await("the ServiceAccount default/default may not join");
-        Await.until("its containers can start", () -> curl(unlisted.ports.get(2), "/livez").endsWith("200"));
+        Await.until(
+                "its containers can start",
+                () -> curl(unlisted.ports.get(2), "/livez").endsWith("200"));
         kubernetes.install("rollcall", yaml("serviceAccounts: {default/default: [orders]}"), "--reuse-values");
         voter.container("/containers/0"); // as the kubelet updates the volume
-        Await.until("the listed account joins", 120, () -> voter.rollcall(0, "auth", "list").contains("host:default.unlisted"));
+        Await.until(
+                "the listed account joins",
+                120,
+                () -> voter.rollcall(0, "auth", "list").contains("host:default.unlisted"));
     }
 
     @Test
@@ -149,15 +166,25 @@ class ServiceAccountIT {
         Pod forger = sidecar("shop", "forger", "default");
         String[] parts = forger.agent.token(kubernetes, AUDIENCE).split("\\.", -1);
         String claims = new String(Base64.getUrlDecoder().decode(parts[1]), UTF_8);
-        parts[1] = Base64.getUrlEncoder().withoutPadding().encodeToString(claims.replace("\"default\"", "\"orders\"").getBytes(UTF_8));
+        parts[1] = Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(claims.replace("\"default\"", "\"orders\"").getBytes(UTF_8));
         forger.useToken(String.join(".", parts));
         forger.start().process.await("the token of the pod is not valid");
         assertFalse(voter.rollcall(0, "auth", "list").contains("host:shop."));
 
         String configMap = "/api/v1/namespaces/default/configmaps/rollcall";
         JsonObject change = yaml("data: {invitation: other}");
-        assertEquals(403, kubernetes.send(forger.agent.token(kubernetes, null), "PATCH", configMap, change).statusCode());
-        assertEquals(401, kubernetes.send(forger.agent.token(kubernetes, AUDIENCE), "GET", configMap, null).statusCode());
+        assertEquals(
+                403,
+                kubernetes
+                        .send(forger.agent.token(kubernetes, null), "PATCH", configMap, change)
+                        .statusCode());
+        assertEquals(
+                401,
+                kubernetes
+                        .send(forger.agent.token(kubernetes, AUDIENCE), "GET", configMap, null)
+                        .statusCode());
     }
 
     @Test
@@ -171,8 +198,14 @@ class ServiceAccountIT {
         sync.variables.put("KUBECONFIG", "" + kubernetes.kubeconfig(sync.token(kubernetes, null)));
         started(Program.start(List.of(sync.command())));
 
-        Await.until("the sync is ready", 180, () -> curl(pod.ports.get(3), "/readyz").endsWith("200"));
-        Await.until("orders is registered", 120, () -> voter.rollcall(0, "instances", "orders").contains("10.9.1.2"));
+        Await.until(
+                "the sync is ready",
+                180,
+                () -> curl(pod.ports.get(3), "/readyz").endsWith("200"));
+        Await.until(
+                "orders is registered",
+                120,
+                () -> voter.rollcall(0, "instances", "orders").contains("10.9.1.2"));
         String events = "/api/v1/namespaces/default/events?fieldSelector=involvedObject.name=payments";
         Await.until("payments is refused", () -> kubernetes.get(events).encode().contains("NotRegistered"));
     }
@@ -208,7 +241,8 @@ class ServiceAccountIT {
 
     private void restore(List<JsonObject> jobs, int number, int exitCode) throws Exception {
         Pod voter = voters.get(number);
-        JsonObject job = ((JsonObject) at(jobs.get(number), "/spec/template")).put("metadata", yaml("namespace: default"));
+        JsonObject job =
+                ((JsonObject) at(jobs.get(number), "/spec/template")).put("metadata", yaml("namespace: default"));
         PodContainer container = new PodContainer(job, "/containers/0")
                 .replace("/data/rollcall", voter.root + "/data/rollcall")
                 .replace(PodNetwork.host(number) + ":2380", "127.0.0.1:" + voter.ports.get(1));
@@ -252,7 +286,9 @@ class ServiceAccountIT {
         pod.getJsonObject("metadata").put("name", name).put("annotations", yaml("rollcall.dev/check: ttl:1h"));
         pod.getJsonObject("spec").put("serviceAccountName", account);
         String dryRun = "/api/v1/namespaces/" + namespace + "/pods?dryRun=All";
-        Await.until("the policy is active", () -> kubernetes.create(dryRun, pod).encode().contains("ROLLCALL_JOIN"));
+        Await.until(
+                "the policy is active",
+                () -> kubernetes.create(dryRun, pod).encode().contains("ROLLCALL_JOIN"));
         return new Pod(namespace, name, pod, "/initContainers/0");
     }
 
