@@ -210,8 +210,10 @@ class InjectionIT {
                 stored, admitted(admit("c", yaml(render(0, pod, values, "c")))).getJsonObject("spec"));
 
         JsonObject withUser = pod("given: {release: c/registry, user: u}");
-        Await.until("a user is refused", () -> admit("c", withUser).body().contains("joins by its ServiceAccount"));
+        // The client sees the message of only one of the two releases.
+        assertEquals(422, admit("c", withUser).statusCode());
         assertContains("joins by its ServiceAccount", render(1, withUser, values, "c"));
+        kubernetes.helm("uninstall", "registry", "--namespace=c");
     }
 
     @Test
