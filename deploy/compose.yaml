@@ -1,10 +1,10 @@
-# A complete example: three voters, two services with an agent beside each instance, two gateways, Prometheus and Grafana.
+# A complete, secure cluster: three voters, two services with an agent beside each instance, two gateways, Prometheus and Grafana.
 #
 #   docker compose -f deploy/compose.yaml up -d --wait
 #
 #   http://127.0.0.1:8000/web/        HAProxy, which uses DNS; /orders/ is the other service
 #   http://127.0.0.1:8001/web/        Envoy, which uses xDS
-#   http://127.0.0.1:2379/v1/services an agent
+#   https://127.0.0.1:2379/ui/        the web page of a voter; deploy/README.md says how to log in
 #   http://127.0.0.1:9090/alerts      Prometheus
 #   http://127.0.0.1:3000/            Grafana
 name: rollcall
@@ -30,25 +30,24 @@ x-network: &network
   stop_signal: SIGKILL
   healthcheck: { disable: true }
 
-x-voter: &voter
-  # All voters have the name "rollcall", too.
-  networks: { default: { aliases: [rollcall] } }
+# Each agent keeps its key in its own volume, where the service "invitations" also puts its invitation.
+x-invited: &invited
+  invitations: { condition: service_completed_successfully }
+
+x-joins: &joins
+  ROLLCALL_JOIN_FILE: /data/invitation
+  ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
 
 x-voter-environment: &voter-environment
-  ROLLCALL_INITIAL_CLUSTER: voter-1=http://voter-1:2380,voter-2=http://voter-2:2380,voter-3=http://voter-3:2380
-  # A voter whose volume was lost rejoins by itself.
-  ROLLCALL_VOTERS: "3"
   # Hourly, in /data/backups. Mount another disk there, or they are lost with the volume.
   ROLLCALL_BACKUP_DIR: backups
-  ROLLCALL_LISTEN_PEER_URLS: http://0.0.0.0:2380
-  ROLLCALL_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
+  ROLLCALL_LISTEN_PEER_URLS: https://0.0.0.0:2380
   ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
 
 # An agent beside a service shares its network, so it registers the address of the service. Its depends_on lets it drain before the
 # service stops.
 x-agent-environment: &agent-environment
-  ROLLCALL_JOIN: voter-1:2379,voter-2:2379,voter-3:2379
-  ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+  <<: *joins
   ROLLCALL_APP_PORT: 8080
 
 # Replace it with your service.
@@ -60,27 +59,53 @@ x-service-file: &service-file ./compose/service.conf:/etc/nginx/conf.d/default.c
 
 services:
   voter-1:
-    <<: [*rollcall, *voter]
+    <<: *rollcall
     environment:
       <<: *voter-environment
+      # If its volume is lost, put ROLLCALL_JOIN_FILE and depends_on of voter-2 in place of this. It would found a second cluster.
+      ROLLCALL_INIT: "true"
       ROLLCALL_NAME: voter-1
-      ROLLCALL_ADVERTISE_CLIENT_URLS: http://voter-1:2379
+      ROLLCALL_INITIAL_ADVERTISE_PEER_URLS: https://voter-1:2380
+      ROLLCALL_ADVERTISE_CLIENT_URLS: https://voter-1:2379
     volumes: [voter-1:/data]
     ports: ["127.0.0.1:2379:2379"]
   voter-2:
-    <<: [*rollcall, *voter]
+    <<: *rollcall
+    depends_on: *invited
     environment:
-      <<: *voter-environment
+      <<: [*voter-environment, *joins]
       ROLLCALL_NAME: voter-2
-      ROLLCALL_ADVERTISE_CLIENT_URLS: http://voter-2:2379
+      ROLLCALL_INITIAL_ADVERTISE_PEER_URLS: https://voter-2:2380
+      ROLLCALL_ADVERTISE_CLIENT_URLS: https://voter-2:2379
     volumes: [voter-2:/data]
   voter-3:
-    <<: [*rollcall, *voter]
+    <<: *rollcall
+    depends_on: *invited
     environment:
-      <<: *voter-environment
+      <<: [*voter-environment, *joins]
       ROLLCALL_NAME: voter-3
-      ROLLCALL_ADVERTISE_CLIENT_URLS: http://voter-3:2379
+      ROLLCALL_INITIAL_ADVERTISE_PEER_URLS: https://voter-3:2380
+      ROLLCALL_ADVERTISE_CLIENT_URLS: https://voter-3:2379
     volumes: [voter-3:/data]
+
+  # Ends when each agent has its key or an invitation. For a further agent, add its volume here and a line to the script.
+  invitations:
+    <<: *rollcall
+    restart: "no"
+    entrypoint: [sh, /invite.sh]
+    stop_signal: SIGKILL
+    healthcheck: { disable: true }
+    volumes:
+      - ./compose/invite.sh:/invite.sh:ro
+      - voter-1:/agents/voter-1
+      - voter-2:/agents/voter-2
+      - voter-3:/agents/voter-3
+      - web-1-agent:/agents/web-1
+      - web-2-agent:/agents/web-2
+      - orders-agent:/agents/orders
+      - gateway-agent:/agents/gateway
+      - envoy-agent:/agents/envoy
+      - prometheus-agent:/agents/prometheus
 
   web-1-network:
     <<: *network
@@ -93,7 +118,8 @@ services:
   web-1-agent:
     <<: *rollcall
     network_mode: service:web-1-network
-    depends_on: [web-1]
+    depends_on: { <<: *invited, web-1: { condition: service_started } }
+    volumes: [web-1-agent:/data]
     environment: { <<: *agent-environment, ROLLCALL_APP_NAME: web, ROLLCALL_NAME: web-1 }
   web-2-network:
     <<: *network
@@ -106,7 +132,8 @@ services:
   web-2-agent:
     <<: *rollcall
     network_mode: service:web-2-network
-    depends_on: [web-2]
+    depends_on: { <<: *invited, web-2: { condition: service_started } }
+    volumes: [web-2-agent:/data]
     environment: { <<: *agent-environment, ROLLCALL_APP_NAME: web, ROLLCALL_NAME: web-2 }
   orders-network:
     <<: *network
@@ -119,7 +146,8 @@ services:
   orders-agent:
     <<: *rollcall
     network_mode: service:orders-network
-    depends_on: [orders]
+    depends_on: { <<: *invited, orders: { condition: service_started } }
+    volumes: [orders-agent:/data]
     environment: { <<: *agent-environment, ROLLCALL_APP_NAME: orders, ROLLCALL_NAME: orders }
 
   gateway-network:
@@ -135,12 +163,9 @@ services:
   gateway-agent:
     <<: *rollcall
     network_mode: service:gateway-network
-    depends_on: [gateway]
-    environment:
-      ROLLCALL_NAME: gateway
-      ROLLCALL_JOIN: voter-1:2379,voter-2:2379,voter-3:2379
-      ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
-      ROLLCALL_DNS_LISTEN: 127.0.0.1:8600
+    depends_on: { <<: *invited, gateway: { condition: service_started } }
+    volumes: [gateway-agent:/data]
+    environment: { <<: *joins, ROLLCALL_NAME: gateway, ROLLCALL_DNS_LISTEN: "127.0.0.1:8600" }
 
   envoy-network:
     <<: *network
@@ -156,12 +181,15 @@ services:
   envoy-agent:
     <<: *rollcall
     network_mode: service:envoy-network
-    depends_on: [envoy]
-    environment:
-      ROLLCALL_NAME: envoy
-      ROLLCALL_JOIN: voter-1:2379,voter-2:2379,voter-3:2379
-      ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+    depends_on: { <<: *invited, envoy: { condition: service_started } }
+    volumes: [envoy-agent:/data]
+    environment: { <<: *joins, ROLLCALL_NAME: envoy }
 
+  prometheus-network:
+    <<: *network
+    hostname: prometheus
+    networks: { default: { aliases: [prometheus] } }
+    ports: ["127.0.0.1:9090:9090"]
   prometheus:
     image: prom/prometheus:v3.5.0
     restart: unless-stopped
@@ -169,7 +197,13 @@ services:
       - ./compose/prometheus.yaml:/etc/prometheus/prometheus.yml:ro
       - ./monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
       - prometheus:/prometheus
-    ports: ["127.0.0.1:9090:9090"]
+    network_mode: service:prometheus-network
+  prometheus-agent:
+    <<: *rollcall
+    network_mode: service:prometheus-network
+    depends_on: *invited
+    volumes: [prometheus-agent:/data]
+    environment: { <<: *joins, ROLLCALL_NAME: prometheus }
 
   grafana:
     image: grafana/grafana:12.1.0
@@ -188,4 +222,10 @@ volumes:
   voter-1:
   voter-2:
   voter-3:
+  web-1-agent:
+  web-2-agent:
+  orders-agent:
+  gateway-agent:
+  envoy-agent:
+  prometheus-agent:
   prometheus:

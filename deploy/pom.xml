@@ -138,12 +138,13 @@
                 <data>
                   <type>file</type>
                   <src>${project.basedir}/conf/rollcall.env</src>
-                  <dst>/etc/rollcall/rollcall.env</dst>
-                  <conffile>true</conffile>
-                  <mapper>
-                    <type>perm</type>
-                    <filemode>600</filemode>
-                  </mapper>
+                  <dst>/usr/share/rollcall/rollcall.env</dst>
+                </data>
+                <data>
+                  <type>template</type>
+                  <paths>
+                    <path>/etc/rollcall</path>
+                  </paths>
                 </data>
                 <data>
                   <type>directory</type>

@@ -14,6 +14,7 @@ from .manual import IMAGE, Manual
 
 SECTION = ("deploy/README.md", "Docker Compose")
 COMPOSE = "docker compose -f deploy/compose.yaml"
+AT_VOTER = f"{COMPOSE} exec -T voter-1 rollcall"
 GATEWAYS = {"gateway": 8000, "envoy": 8001}
 NAMES = {"web-1\n", "web-2\n", "orders\n"}
 KINDS = ["web-1", "web-1-agent", "gateway", "gateway-agent", "envoy", "envoy-agent", "voter-1"]
@@ -31,7 +32,7 @@ def listed(engine: Engine, agent: str) -> int:
 
 
 def await_recovery(engine: Engine) -> None:
-    for agent in "voter-1", "web-1-agent", "gateway-agent", "envoy-agent":
+    for agent in "voter-1", "voter-2", "voter-3", "web-1-agent", "gateway-agent", "envoy-agent":
         engine.until(f"{agent} lists both instances", lambda agent=agent: listed(engine, agent) == 2)
     for name, port in GATEWAYS.items():
         engine.until(f"{name} reaches all instances",
@@ -98,11 +99,23 @@ def start(manual: Manual, engine: Engine) -> None:
     await_recovery(engine)
 
 
+def require_secure(engine: Engine) -> None:
+    authority = engine.host.directory / "ca.crt"
+    authority.write_text(engine.sh(f"{AT_VOTER} certs ca"))
+    token = engine.sh(f"{AT_VOTER} token create root").strip()
+    request = f"command curl -s -m 30 -o /dev/null -w '%{{http_code}}' --cacert {authority} https://127.0.0.1:2379/v1/services"
+    statuses = engine.sh(request), engine.sh(f"{request} -H 'Authorization: Bearer {token}'")
+    require(statuses == ("401", "200"), f"the published port responds without and with a token with {statuses}")
+    say("the published port needs TLS and a token")
+
+
 def monitored(manual: Manual, engine: Engine, *_: Engine) -> None:
     start(manual, engine)
     monitoring.check(engine, COMPOSE)
-    send("127.0.0.1", 2379, "/v3/kv/put", "POST", {"key": "a2V5", "value": "a2VwdA=="})
+    require_secure(engine)
+    engine.sh(f"{AT_VOTER} kv put key kept")
     engine.sh(f"{COMPOSE} down")
+    engine.sh("docker volume rm rollcall_web-2-agent")
     # The file's advice for a service that needs discovery at its start.
     waiting = {"image": IMAGE, "entrypoint": ["sleep", "infinity"], "healthcheck": {"disable": True},
                "depends_on": {"orders-agent": {"condition": "service_healthy"}}}
@@ -111,8 +124,10 @@ def monitored(manual: Manual, engine: Engine, *_: Engine) -> None:
     engine.sh(f"{COMPOSE} -f {override} up -d")
     engine.inside(container("orders-agent"), "curl -fsS -m 10 http://127.0.0.1:2379/readyz")
     await_recovery(engine)
-    require("a2VwdA==" in send("127.0.0.1", 2379, "/v3/kv/range", "POST", {"key": "a2V5"}), "the data has not outlasted 'down'")
-    say("everything returns after down and up, and depends_on can wait for an agent")
+    require("kept" in engine.sh(f"{AT_VOTER} kv get key"), "the data has not outlasted 'down'")
+    invited = [line for line in engine.log(container("invitations")).splitlines() if line.startswith("invited")]
+    require(invited == ["invited web-2"], f"not only the agent without a volume is invited again: {invited}")
+    say("everything returns after down and up, also an agent that has lost its volume, and depends_on can wait for an agent")
 
 
 def restarts(_: Manual, engine: Engine, *__: Engine) -> None:

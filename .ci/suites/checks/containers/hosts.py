@@ -2,6 +2,7 @@
 
 import json
 import re
+from typing import Any
 
 from disasters.isolation import SteadyLoad, require, send
 
@@ -13,13 +14,26 @@ VOTERS, SIDECAR, GATEWAY, RESTART, REGISTRATOR = ((PAGE, heading) for heading in
     "Start the voters", "Start a service with a sidecar", "Start the gateway", "Restart a service", "Use registrator instead of sidecars"))
 
 
-def variables(manual: Manual, engine: Engine) -> str:
-    return "\n".join([f"NAME={engine.host.name} ADDRESS={engine.address}", *manual.blocks[VOTERS][0][1:]])
+def variables(engine: Engine, invitations: str = "") -> str:
+    return f"NAME={engine.host.name} ADDRESS={engine.address} {invitations}"
 
 
-def start_voters(manual: Manual, engines: tuple[Engine, ...]) -> None:
-    for engine in engines:
-        manual.run(engine, VOTERS, variables(manual, engine), manual.blocks[VOTERS][1])
+def found(manual: Manual, engine: Engine) -> str:
+    """Starts the first voter, and returns the assignments of its invitations."""
+    voter, web = re.findall(r"(?m)^rc1\.\S+", manual.run(engine, VOTERS, variables(engine), manual.blocks[VOTERS][1]))
+    return f"VOTER_INVITATION={voter} WEB_INVITATION={web}"
+
+
+def start_voters(manual: Manual, engines: tuple[Engine, ...]) -> str:
+    invitations = found(manual, engines[0])
+    for engine in engines[1:]:
+        manual.run(engine, VOTERS, variables(engine, invitations), manual.blocks[VOTERS][2])
+    return invitations
+
+
+def local(engine: Engine, path: str) -> Any:
+    """Asks the voter as a program on its host, which needs no credentials."""
+    return json.loads(engine.sh(f"curl http://127.0.0.1:2379{path}"))
 
 
 def await_gateway(engine: Engine, instances: int) -> None:
@@ -28,15 +42,15 @@ def await_gateway(engine: Engine, instances: int) -> None:
 
 
 def endpoints(engine: Engine) -> list[object]:
-    return json.loads(send(engine.address, 2379, "/v1/services/web"))["endpoints"]
+    return local(engine, "/v1/services/web")["endpoints"]
 
 
 def sidecars(manual: Manual, *engines: Engine) -> None:
     first, second, _ = engines
-    start_voters(manual, engines)
+    invitations = start_voters(manual, engines)
     for engine in engines:
-        manual.run(engine, SIDECAR, variables(manual, engine))
-    manual.run(first, GATEWAY, variables(manual, first))
+        manual.run(engine, SIDECAR, variables(engine, invitations))
+    manual.run(first, GATEWAY, variables(first))
     await_gateway(first, 3)
     for engine in first, second:
         with SteadyLoad(f"the guide's restart on {engine.host.name}", lambda: send(first.address, 8000, "/")):
@@ -51,11 +65,10 @@ def sidecars(manual: Manual, *engines: Engine) -> None:
 
 def default_bridge(manual: Manual, first: Engine, *others: Engine) -> None:
     """The guide's sidecar without --service-address, on two hosts whose containers get the same address."""
-    image = re.findall(r"rollcall:\S+", manual.lines(SIDECAR)[0])[0]
-    first.sh(f"docker run -d --name voter --network host {image} agent --listen-client-urls http://0.0.0.0:2379")
+    invitations = found(manual, first)
     lines = [line.replace("--service-address $ADDRESS", "").replace("-p 18080", "--ip 172.17.0.200 -p 18080") for line in manual.lines(SIDECAR)]
     for engine in others:
-        manual.run(engine, SIDECAR, f"NAME={engine.host.name} VOTERS={first.address}:2379", lines)
+        manual.run(engine, SIDECAR, variables(engine, invitations), lines)
         advice = f"NAT.*--service-address {engine.address}"
         first.until("the instance is listed", lambda: endpoints(first))
         engine.until("the agent warns", lambda engine=engine, advice=advice: re.search(f"WARN.*{advice}", engine.log("web-agent")))
@@ -74,8 +87,8 @@ def registrator(manual: Manual, *engines: Engine) -> None:
     first, second, _ = engines
     start_voters(manual, engines)
     for engine in engines:
-        manual.run(engine, REGISTRATOR, variables(manual, engine))
-    manual.run(first, GATEWAY, variables(manual, first))
+        manual.run(engine, REGISTRATOR, variables(engine))
+    manual.run(first, GATEWAY, variables(first))
     await_gateway(first, 3)
     for command, instances in ("stop web", 2), ("start web", 3), ("restart -t 30 voter", 3), ("restart registrator", 3), ("rm -f web", 2):
         second.sh(f"docker {command}")
@@ -83,5 +96,5 @@ def registrator(manual: Manual, *engines: Engine) -> None:
         second.until("registrator has seen the containers", lambda: "added" in second.log("registrator").split("Starting registrator")[-1])
         await_gateway(first, instances)
         second.until("registrator has told its agent", lambda instances=instances:
-                     len(json.loads(send(second.address, 2379, "/v1/agent/services"))) == instances - 2)
+                     len(local(second, "/v1/agent/services")) == instances - 2)
     say("one gateway reaches what registrator registers on three hosts")

@@ -10,11 +10,12 @@ from .engine import Engine, say
 from .manual import IMAGE, VERSION, Manual
 
 SECTION = ("deploy/README.md", "Container image")
+OPEN_SECTION = ("deploy/README.md", "An open agent for tests")
 
 
 def first_container(manual: Manual, engine: Engine, *_: Engine) -> None:
     require("leader" in manual.run(engine, SECTION), "'rollcall status' shows no leader")
-    send("127.0.0.1", 2379, "/v3/kv/put", "POST", {"key": "a2V5", "value": "a2VwdA=="})
+    engine.sh("docker exec rollcall rollcall kv put key kept")
     engine.sh("docker exec rollcall rollcall snapshot save backup.db; docker exec rollcall rollcall snapshot status backup.db")
     engine.sh("docker exec rollcall rollcall support-bundle problem.zip")
     agents = json.loads(send("127.0.0.1", 2379, "/v1/agents"))["agents"]
@@ -24,7 +25,12 @@ def first_container(manual: Manual, engine: Engine, *_: Engine) -> None:
     require("WARN" not in engine.log("rollcall"), f"the manual's first container warns: {engine.log('rollcall')}")
     engine.sh("docker rm rollcall")
     manual.run(engine, SECTION, lines=[line for line in manual.lines(SECTION) if line.startswith(("docker run", "until"))])
-    require("a2VwdA==" in send("127.0.0.1", 2379, "/v3/kv/range", "POST", {"key": "a2V5"}), "the data has not outlasted the container")
+    require("kept" in engine.sh("docker exec rollcall rollcall kv get key"), "the data has not outlasted the container")
+    engine.sh("docker rm --force rollcall")
+    refusal = engine.sh(f"docker run --rm {IMAGE} agent --listen-client-urls http://0.0.0.0:2379 2>&1 || echo status $?")
+    require("--insecure" in refusal and "status 2" in refusal, f"the image opens a listener without TLS by itself: {refusal}")
+    manual.run(engine, OPEN_SECTION)
+    engine.until("the open agent accepts a write", lambda: send("127.0.0.1", 2379, "/v3/kv/put", "POST", {"key": "a2V5"}))
     engine.sh(f'skopeo copy --quiet --dest-daemon-host "$DOCKER_HOST" oci-archive:{manual.archive} docker-daemon:copied:1')
     require(VERSION in engine.sh("docker run --rm copied:1 --version"), "the image that skopeo has copied does not run")
     say("the manual's first container works, its data outlasts it, and skopeo reads the image")
@@ -47,7 +53,7 @@ def data_directory(_: Manual, engine: Engine, *__: Engine) -> None:
 
 def health(_: Manual, engine: Engine, *__: Engine) -> None:
     def start(name: str) -> None:
-        engine.sh(f"docker run -d --name {name} --network voters --read-only {IMAGE} agent --name {name}"
+        engine.sh(f"docker run -d --name {name} --network voters --read-only {IMAGE} agent --insecure --name {name}"
                   " --initial-cluster a=http://a:2380,b=http://b:2380 --listen-peer-urls http://0.0.0.0:2380")
 
     def passes() -> bool:
@@ -71,14 +77,16 @@ def health(_: Manual, engine: Engine, *__: Engine) -> None:
 
 
 def commands(_: Manual, engine: Engine, *__: Engine) -> None:
-    engine.sh(f"docker run -d --name voter --network host {IMAGE} agent --listen-client-urls http://0.0.0.0:2379")
+    engine.sh(f"docker run -d --name voter --network host {IMAGE} agent --init --initial-advertise-peer-urls https://{engine.address}:2380")
+    engine.until("the voter is ready", lambda: send("127.0.0.1", 2379, "/readyz"))
+    invitation = engine.sh("docker exec voter rollcall invite --services web --uses 2").strip()
     for mib in 96, 128:
-        _beside_agent(engine, f"agent-{mib}", mib)
+        _beside_agent(engine, f"agent-{mib}", mib, invitation)
 
 
-def _beside_agent(engine: Engine, name: str, mib: int) -> None:
+def _beside_agent(engine: Engine, name: str, mib: int, invitation: str) -> None:
     engine.sh(f"docker run -d --name {name} --read-only --memory {mib}m --memory-swap {mib}m {IMAGE} agent --name {name}"
-              f" --join {engine.address}:2379 --service web --service-id {name} --service-port 2379 --check tcp://127.0.0.1:2379")
+              f" --join {invitation} --service web --service-id {name} --service-port 2379 --check tcp://127.0.0.1:2379")
 
     def listed() -> bool:
         return name in send("127.0.0.1", 2379, "/v1/services/web")

@@ -11,7 +11,7 @@ from disasters.layout import CHECKOUT
 
 from .engine import Engine, say
 
-AGENTS, INSTANCES = 8, 3
+AGENTS, INSTANCES = 9, 3
 
 
 def query(expression: str) -> list[dict[str, Any]]:
@@ -36,7 +36,7 @@ def check(engine: Engine, compose: str) -> None:
     expressions = [target["expr"] for panel in panels for target in panel.get("targets", [])]
 
     def unknown_metrics() -> set[str]:
-        known = set(re.findall(r"# TYPE (\S+)", send("127.0.0.1", 2379, "/metrics")))
+        known = set(re.findall(r"# TYPE (\S+)", engine.inside("rollcall-voter-1-1", "curl -fsS -m 10 http://127.0.0.1:2381/metrics")))
         # The compose file has no Kubernetes sync.
         used = re.findall(r"\b(?:rollcall(?!_sync_)|etcd|process|jvm)_[a-z_]+",
                           " ".join([(CHECKOUT / "deploy/monitoring/alerts.yaml").read_text(), *expressions]))
