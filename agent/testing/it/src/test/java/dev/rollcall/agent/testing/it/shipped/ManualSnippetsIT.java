@@ -142,26 +142,30 @@ class ManualSnippetsIT {
     @Test
     void theVariablesOfThePackageFormAClusterWithAService() throws Exception {
         String file = Shipped.file("deploy/conf/rollcall.env").replace("#ROLLCALL", "ROLLCALL");
-        String voter = Shipped.snippet("deploy/README.md", "ROLLCALL_NAME=");
-        assertTrue(file.contains(voter));
-        startWith("n1", voter);
-        startWith("n2", voter.replace("NAME=n1", "NAME=n2").replace(".1:2379", ".2:2379"));
+        String founder = Shipped.snippet("deploy/README.md", "ROLLCALL_INIT=");
+        String joiner = Shipped.snippet("deploy/README.md", "ROLLCALL_JOIN=");
+        assertTrue(file.contains(founder) && file.contains(joiner));
+        startWith("n1", founder);
+        Await.until("the voter is ready", () -> network.get(AGENT + "/readyz").endsWith("ok\n"));
+        List<String> invite = new ArrayList<>(List.of("env", "ROLLCALL_DATA_DIR=" + directory.resolve("n1")));
+        invite.addAll(AgentProcess.rollcall());
+        invite.addAll(List.of("invite", "--services", "web"));
+        String invitation = network.run(invite.toArray(String[]::new)).strip();
         // The port of this agent stands for its service.
         startWith(
                 "sidecar",
-                file.substring(file.indexOf("ROLLCALL_JOIN")).split("\n\n", 2)[0]
-                        + "\nROLLCALL_LISTEN_CLIENT_URLS=http://0.0.0.0:8080");
+                joiner.replace("rc1.INVITATION", invitation)
+                        + file.substring(file.indexOf("ROLLCALL_APP_NAME")).split("\n\n", 2)[0]
+                        + "\nROLLCALL_LISTEN_CLIENT_URLS=https://0.0.0.0:8080");
         Await.until(
                 "the service gets traffic",
                 () -> network.get(AGENT + "/v1/health/service/web?passing").contains("8080"));
     }
 
     private void startWith(String name, String lines) {
-        Map<String, String> variables = lines.replace("10.0.0.", "10.9.1.")
-                .lines()
-                .map(line -> line.split("=", 2))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
-        own(new AgentProcess(name, directory, List.of("--data-dir=" + directory.resolve(name))))
+        Map<String, String> variables =
+                lines.lines().map(line -> line.split("=", 2)).collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        own(new AgentProcess(name, directory, List.of("--name=" + name, "--data-dir=" + directory.resolve(name))))
                 .under(network.enter(), variables)
                 .start();
     }
