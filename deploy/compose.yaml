@@ -38,6 +38,10 @@ x-joins: &joins
   ROLLCALL_JOIN_FILE: /data/invitation
   ROLLCALL_LISTEN_METRICS_URLS: http://0.0.0.0:2381
 
+# An invitation needs a quorum, so a voter waits only for its own.
+x-invited-voter: &invited-voter
+  entrypoint: [sh, -c, "trap exit TERM; until [ -e /data/invitation ]; do sleep 1; done; exec /opt/rollcall/bin/rollcall agent"]
+
 x-voter-environment: &voter-environment
   # Hourly, in /data/backups. Mount another disk there, or they are lost with the volume.
   ROLLCALL_BACKUP_DIR: backups
@@ -62,7 +66,7 @@ services:
     <<: *rollcall
     environment:
       <<: *voter-environment
-      # If its volume is lost, put ROLLCALL_JOIN_FILE and depends_on of voter-2 in place of this. It would found a second cluster.
+      # If its volume is lost, remove this, and add the two anchors that voter-2 has. It would found a second cluster.
       ROLLCALL_INIT: "true"
       ROLLCALL_NAME: voter-1
       ROLLCALL_INITIAL_ADVERTISE_PEER_URLS: https://voter-1:2380
@@ -70,8 +74,7 @@ services:
     volumes: [voter-1:/data]
     ports: ["127.0.0.1:2379:2379"]
   voter-2:
-    <<: *rollcall
-    depends_on: *invited
+    <<: [*rollcall, *invited-voter]
     environment:
       <<: [*voter-environment, *joins]
       ROLLCALL_NAME: voter-2
@@ -79,8 +82,7 @@ services:
       ROLLCALL_ADVERTISE_CLIENT_URLS: https://voter-2:2379
     volumes: [voter-2:/data]
   voter-3:
-    <<: *rollcall
-    depends_on: *invited
+    <<: [*rollcall, *invited-voter]
     environment:
       <<: [*voter-environment, *joins]
       ROLLCALL_NAME: voter-3

@@ -6,7 +6,7 @@ umask 077
 has_joined() { [ -e "/agents/$1/rollcall/identity/ca.crt" ]; }
 
 as_voter() {
-    for voter in voter-2 voter-3 voter-1; do
+    for voter in voter-1 voter-2 voter-3; do
         identity=/agents/$voter/rollcall/identity
         has_joined "$voter" && rollcall "$@" --endpoints "https://$voter:2379" \
             --cacert "$identity/ca.crt" --cert "$identity/own.crt" --key "$identity/own.key" && return
@@ -26,12 +26,12 @@ invite() {
 }
 
 until has_joined voter-1 || has_joined voter-2 || has_joined voter-3; do sleep 1; done
-invite voter-1 --voter
-invite voter-2 --voter
-invite voter-3 --voter
 invite web-1 --services web
 invite web-2 --services web
 invite orders --services orders
 invite gateway
 invite envoy
 invite prometheus
+invite voter-1 --voter
+invite voter-2 --voter
+invite voter-3 --voter
