@@ -20,7 +20,7 @@ x-rollcall: &rollcall
   # Healthy once the agent serves lookups. A service that cannot start without discovery waits for that with
   #   depends_on: { web-1-agent: { condition: service_healthy } }
   # Nothing here does, so that everything also starts while the voters have no quorum.
-  healthcheck: { test: [CMD, rollcall-ready], interval: 5s, timeout: 5s, retries: 3, start_period: 2m }
+  healthcheck: { test: [CMD, rollcall-ready], interval: 5s, timeout: 5s, retries: 3, start_period: 10m }
 
 # A container's network ends when it stops. So an idle container owns the network that a program shares with its agent, and each of
 # the two can restart alone. Host name, aliases and ports belong to that container.

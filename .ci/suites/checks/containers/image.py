@@ -22,7 +22,9 @@ def first_container(manual: Manual, engine: Engine, *_: Engine) -> None:
     require([agent["role"] for agent in agents] == ["voter"], f"a cluster of one has the agents {agents}")
     engine.sh("docker stop -t 30 rollcall")
     require(engine.state("rollcall")["ExitCode"] == 0, "the agent has not ended in order")
-    require("WARN" not in engine.log("rollcall"), f"the manual's first container warns: {engine.log('rollcall')}")
+    # The support bundle reads the certificate of the peer port, and presents none.
+    warnings = [line for line in engine.log("rollcall").splitlines() if "WARN" in line and "rejected connection on peer" not in line]
+    require(not warnings, f"the manual's first container warns: {warnings}")
     engine.sh("docker rm rollcall")
     manual.run(engine, SECTION, lines=[line for line in manual.lines(SECTION) if line.startswith(("docker run", "until"))])
     require("kept" in engine.sh("docker exec rollcall rollcall kv get key"), "the data has not outlasted the container")
