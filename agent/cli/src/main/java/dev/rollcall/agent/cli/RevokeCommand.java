@@ -42,6 +42,9 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
     /** A voter that was just removed may have been the leader. */
     private static final int ATTEMPTS = 20;
 
+    /** The removal of a leader can take effect and still time out. */
+    private static final int REMOVAL_ATTEMPTS = 3;
+
     private static final long RETRY_MS = 500;
 
     @Parameters(
@@ -144,18 +147,29 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
     }
 
     private void removeMember(String name) {
-        try (BlockingEtcdClient calls = etcdClient()) {
-            for (Member member : MemberCommand.list(calls)) {
-                if (member.getName().equals(name)) {
-                    var request = MemberRemoveRequest.newBuilder().setID(member.getID());
-                    calls.call(EtcdMethod.MEMBER_REMOVE, request.build(), MemberRemoveResponse.parser());
-                    avoid(member.getClientURLsList());
-                }
-            }
+        try {
+            // The member would not respond to its own removal.
+            members(name).forEach(member -> avoid(member.getClientURLsList()));
+            repeat(() -> members(name).forEach(this::remove), REMOVAL_ATTEMPTS);
         } catch (CommandException e) {
             throw new CommandException(
                     name + " is not revoked, because removing its member has failed: " + e.getMessage());
         }
+    }
+
+    private List<Member> members(String name) {
+        try (BlockingEtcdClient calls = etcdClient()) {
+            return MemberCommand.list(calls).stream()
+                    .filter(member -> member.getName().equals(name))
+                    .toList();
+        }
+    }
+
+    private void remove(Member member) {
+        send(
+                EtcdMethod.MEMBER_REMOVE,
+                MemberRemoveRequest.newBuilder().setID(member.getID()).build(),
+                MemberRemoveResponse.parser());
     }
 
     /** Drains each instance before its lease ends, so that no agent keeps it as a suspect. Returns their number. */

@@ -59,13 +59,16 @@ class OwnAuthorityIT extends OnLan {
                 "127.0.0.1," + voters.stream().map(LanHost::address).collect(Collectors.joining(",")));
         Function<LanHost, String> withFiles = voter -> voterFlags(voter, "https") + " --certs-dir " + certificates;
         voters.forEach(voter -> start(voter, withFiles.apply(voter)));
-        String asRoot = " --directory " + passwords + " --endpoints https://" + n1.address() + ":2379" + " --cacert %1$s/ca.crt --cert %1$s/client-root.crt --key %1$s/client-root.key".formatted(certificates);
+        String asRoot = " --directory " + passwords + " --endpoints https://" + n1.address() + ":2379"
+                + " --cacert %1$s/ca.crt --cert %1$s/client-root.crt --key %1$s/client-root.key"
+                        .formatted(certificates);
         n1.await(
                 "has users",
                 () -> !n1.rollcall(("auth init" + asRoot).split(" ")).isEmpty());
         n1.rollcall(("auth grant-service web" + asRoot).split(" "));
         String sidecar = "--join " + urls("https") + " --certs-dir " + certificates
-                + " --agent-user web --agent-password-file " + passwords + "/web.password" + SERVICE;
+                + " --listen-client-urls http://127.0.0.1:2379 --agent-user web --agent-password-file " + passwords
+                + "/web.password" + SERVICE;
         sidecars.forEach(app -> start(app, sidecar));
         move(withFiles, sidecar);
         assertSecure();

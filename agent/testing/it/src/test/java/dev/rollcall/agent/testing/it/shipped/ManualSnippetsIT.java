@@ -163,8 +163,9 @@ class ManualSnippetsIT {
     }
 
     private void startWith(String name, String lines) {
-        Map<String, String> variables =
-                lines.lines().map(line -> line.split("=", 2)).collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        Map<String, String> variables = lines.lines()
+                .map(line -> line.split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
         own(new AgentProcess(name, directory, List.of("--name=" + name, "--data-dir=" + directory.resolve(name))))
                 .under(network.enter(), variables)
                 .start();

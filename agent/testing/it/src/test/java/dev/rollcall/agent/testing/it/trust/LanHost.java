@@ -233,7 +233,8 @@ public final class LanHost {
 
     /** Registers an instance as a program on this host, and returns the status of the response. */
     public int register(String service) throws IOException, InterruptedException {
-        return status(LOCAL + "/v1/services/" + service + "/instances/added-" + name, "-X", "PUT", "-d", "{\"port\":8081}");
+        return status(
+                LOCAL + "/v1/services/" + service + "/instances/added-" + name, "-X", "PUT", "-d", "{\"port\":8081}");
     }
 
     /** Returns the status of a response; 0 if there is none. */
