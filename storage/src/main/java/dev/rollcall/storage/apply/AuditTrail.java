@@ -23,7 +23,6 @@ import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.UserTokens;
 import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.member.MemberTable;
-import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -121,7 +120,7 @@ record AuditTrail(AuthTable table, PendingBatch pending, MemberTable members) {
                 new Change("role.delete", AuthRoleDeleteRequest.parseFrom(body).getRole(), "");
             case ROLE_GRANT_PERMISSION -> {
                 AuthRoleGrantPermissionRequest grant = AuthRoleGrantPermissionRequest.parseFrom(body);
-                String type = grant.getPerm().getPermType().name().toLowerCase(Locale.ROOT);
+                String type = grant.getPerm().getPermType().name();
                 yield new Change(
                         "role.grant",
                         grant.getName(),

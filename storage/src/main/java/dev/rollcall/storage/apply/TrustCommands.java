@@ -31,11 +31,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -54,7 +52,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
     private static final int AUTHORITIES_MAX = 8;
 
     /** For so long, a refusal can say that an invitation has expired or is used. */
-    private static final long INVITATION_KEPT_MS = TimeUnit.DAYS.toMillis(7);
+    private static final long INVITATION_KEPT_MS = 7 * 24 * 3_600_000L;
 
     MessageLite execute(Command command, Principal principal) throws InvalidProtocolBufferException {
         ByteString body = command.body();
@@ -129,8 +127,13 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
     }
 
     private static String describe(HolderKind kind, String name, List<String> roles) {
-        return (kind.name().toLowerCase(Locale.ROOT) + " " + name).strip()
-                + (roles.isEmpty() ? "" : ", roles " + String.join(" ", roles));
+        String word = switch (kind) {
+            case VOTER -> "voter";
+            case OPERATOR -> "operator";
+            case SITE -> "site";
+            default -> "host";
+        };
+        return (word + " " + name).strip() + (roles.isEmpty() ? "" : ", roles " + String.join(" ", roles));
     }
 
     private List<AuthRow> missing(List<Role> roles) {

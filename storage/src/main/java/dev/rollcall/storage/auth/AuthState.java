@@ -17,7 +17,6 @@ import dev.rollcall.storage.row.AuthRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -91,7 +90,7 @@ public final class AuthState {
     }
 
     private <T> Map<String, T> lasting(Map<String, T> all, Function<Enrollment, List<String>> owned) {
-        Map<String, T> rest = new HashMap<>(all);
+        Map<String, T> rest = new TreeMap<>(all);
         trust.enrollments().values().stream()
                 .filter(Enrollment::getEphemeral)
                 .forEach(host -> owned.apply(host).forEach(rest::remove));

@@ -9,7 +9,6 @@ import dev.rollcall.storage.api.Invitation;
 import dev.rollcall.storage.api.Revocation;
 import dev.rollcall.storage.api.TrustErrors;
 import dev.rollcall.storage.row.AuthRow;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
@@ -74,8 +73,8 @@ public record TrustState(
                     "this invitation is used up: get a new one with 'rollcall invite', and add --uses for several hosts");
         }
         if (found.getExpiresMs() <= nowMs) {
-            throw TrustErrors.refusal("this invitation has expired, at "
-                    + Instant.ofEpochSecond(found.getExpiresMs() / 1_000) + ": get a new one with 'rollcall invite'");
+            throw TrustErrors.refusal(
+                    "this invitation has expired: get a new one with 'rollcall invite', and add --ttl for more time");
         }
         return found;
     }

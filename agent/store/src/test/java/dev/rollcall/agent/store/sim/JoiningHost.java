@@ -89,7 +89,7 @@ final class JoiningHost {
         });
     }
 
-    /** Writes without waiting, so that some are on their way at a revocation. */
+    /** Writes without waiting, so that some are in flight at a revocation. */
     private void write() {
         ByteString key = ByteString.copyFromUtf8("rollcall/instances/web/" + number + "-" + ++writes);
         PutRequest put = PutRequest.newBuilder()
