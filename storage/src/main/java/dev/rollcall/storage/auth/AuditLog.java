@@ -2,13 +2,12 @@ package dev.rollcall.storage.auth;
 
 import dev.rollcall.storage.api.AuditRecord;
 import dev.rollcall.storage.row.AuthRow;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The records of who has changed users, roles, tokens, invitations, hosts, members and authorities. Thread-safe. */
+/** The records of who has changed users, roles, tokens, invitations, hosts, members and authorities. The apply thread appends, and any thread reads. */
 public final class AuditLog {
     /** Limit of the records that are not routine. The oldest is dropped. */
     public static final int RECORDS_MAX = 10_000;
@@ -19,22 +18,28 @@ public final class AuditLog {
     /** Longer names are cut. */
     private static final int TEXT_MAX = 200;
 
-    private final Deque<AuditRecord> changes = new ArrayDeque<>();
-    private final Deque<AuditRecord> routine = new ArrayDeque<>();
+    private volatile List<AuditRecord> changes = List.of();
+    private volatile List<AuditRecord> routine = List.of();
     private long sequence;
 
     /** Appends a record with the next sequence number, and returns the rows to write and to delete. */
-    public synchronized List<AuthRow> append(AuditRecord.Builder record) {
+    public List<AuthRow> append(AuditRecord.Builder record) {
         AuditRecord numbered = record.setSequence(++sequence)
                 .setUser(cut(record.getUser()))
                 .setSubject(cut(record.getSubject()))
                 .setDetail(cut(record.getDetail()))
                 .build();
-        Deque<AuditRecord> kept = numbered.getRoutine() ? routine : changes;
+        List<AuditRecord> kept = new ArrayList<>(numbered.getRoutine() ? routine : changes);
         kept.add(numbered);
-        return kept.size() > (numbered.getRoutine() ? ROUTINE_MAX : RECORDS_MAX)
-                ? List.of(AuthRows.of(numbered), AuthRows.deletion(AuthRows.of(kept.remove())))
+        List<AuthRow> rows = kept.size() > (numbered.getRoutine() ? ROUTINE_MAX : RECORDS_MAX)
+                ? List.of(AuthRows.of(numbered), AuthRows.deletion(AuthRows.of(kept.remove(0))))
                 : List.of(AuthRows.of(numbered));
+        if (numbered.getRoutine()) {
+            routine = kept;
+        } else {
+            changes = kept;
+        }
+        return rows;
     }
 
     private static String cut(String text) {
@@ -44,21 +49,18 @@ public final class AuditLog {
     }
 
     /** Returns all records, the newest first. */
-    public synchronized List<AuditRecord> records() {
+    public List<AuditRecord> records() {
         return Stream.concat(changes.stream(), routine.stream())
                 .sorted(Comparator.comparingLong(AuditRecord::getSequence).reversed())
                 .toList();
     }
 
-    synchronized void replace(List<AuditRecord> records) {
-        changes.clear();
-        routine.clear();
-        sequence = 0;
-        records.stream()
+    void replace(List<AuditRecord> records) {
+        List<AuditRecord> sorted = records.stream()
                 .sorted(Comparator.comparingLong(AuditRecord::getSequence))
-                .forEach(record -> {
-                    (record.getRoutine() ? routine : changes).add(record);
-                    sequence = record.getSequence();
-                });
+                .toList();
+        changes = sorted.stream().filter(record -> !record.getRoutine()).toList();
+        routine = sorted.stream().filter(AuditRecord::getRoutine).toList();
+        sequence = sorted.isEmpty() ? 0 : sorted.get(sorted.size() - 1).getSequence();
     }
 }
