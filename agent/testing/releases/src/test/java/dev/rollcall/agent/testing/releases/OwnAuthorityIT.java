@@ -1,6 +1,5 @@
 package dev.rollcall.agent.testing.releases;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -111,16 +110,14 @@ class OwnAuthorityIT extends OnLan {
         SteadyCalls calls = lookups(sidecars.get(0));
         try (calls) {
             for (LanHost voter : voters) {
+                voter.stop();
+                int logged = voter.agent().log().length();
                 start(voter, flags.apply(voter));
-                voter.await("is ready", () -> Stream.of("http", "https").anyMatch(scheme -> isReady(voter, scheme)));
-                sidecars.forEach(app ->
-                        app.await("reads the store", () -> !app.readStore().isEmpty()));
+                // Its port may require a certificate.
+                voter.await("is ready", () -> voter.agent().log().indexOf("ready to serve", logged) > 0);
+                sidecars.forEach(LanHost::awaitReady);
             }
         }
-    }
-
-    private static boolean isReady(LanHost voter, String scheme) {
-        return assertDoesNotThrow(() -> voter.status(scheme + "://127.0.0.1:2379/readyz", "-k")) == 200;
     }
 
     private void restartSidecars(Function<LanHost, String> flags) {
