@@ -95,12 +95,8 @@ public final class Agent {
     private final AgentConfig config;
     /** Whether the cluster expects the vote of this agent. After the loss of its disk, its role is another one. */
     private final boolean configuredVoter;
-    /**
-     * Number of event loops. One processor is left for the other threads: with a loop on each processor, a put needs
-     * more thread switches.
-     */
-    private final int loops = Math.max(1, Math.min(MAX_EVENT_LOOPS, Platform.CURRENT.processors() - 1));
 
+    private final int loops = loops();
     private final Vertx vertx;
     private final Metrics metrics = new Metrics();
     private final StartupProgress recovery = new StartupProgress();
@@ -129,19 +125,14 @@ public final class Agent {
     /** The components that exist once the data on disk has been recovered. */
     private record Components(AgentRole role, BackendHealth health, StatusProbes probes, Discovery discovery) {}
 
-    private Agent(AgentConfig config, boolean configuredVoter) {
+    private Agent(Vertx vertx, AgentConfig config, boolean configuredVoter) {
         this.configuredVoter = configuredVoter;
         this.systemd = SystemdNotifier.to(System.getenv("NOTIFY_SOCKET"));
         this.config = config;
         if (config.identity().role() != ConfiguredRole.VOTER) {
             recovery.done();
         }
-        this.vertx = ServerTransport.vertx(new VertxOptions()
-                .setEventLoopPoolSize(loops)
-                .setPreferNativeTransport(true)
-                .setAddressResolverOptions(HostResolver.vertxOptions())
-                .setFileSystemOptions(
-                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
+        this.vertx = vertx;
         HeapShares heap = HeapShares.ofThisProcess();
         this.memory = new ClientMemoryLimiter(
                 vertx, new ClientMemoryLimiter.Limits(heap.openCalls(), heap.clientBufferBytes()), loops);
@@ -172,6 +163,21 @@ public final class Agent {
         CertificateRefresh.start(vertx, config.tls().all(), config.files(), metrics);
         this.dns = new DnsServer(config.discovery().dns(), metrics);
         this.reloader = new Reloader(vertx, config.discovery().source(), metrics);
+    }
+
+    /** One processor is left for the other threads: with a loop on each processor, a put needs more thread switches. */
+    private static int loops() {
+        return Math.max(1, Math.min(MAX_EVENT_LOOPS, Platform.CURRENT.processors() - 1));
+    }
+
+    /** An agent also joins with this one, because the buffers of each event loop stay allocated after it has ended. */
+    private static Vertx createVertx() {
+        return ServerTransport.vertx(new VertxOptions()
+                .setEventLoopPoolSize(loops())
+                .setPreferNativeTransport(true)
+                .setAddressResolverOptions(HostResolver.vertxOptions())
+                .setFileSystemOptions(
+                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
     }
 
     private void addPorts() {
@@ -267,10 +273,11 @@ public final class Agent {
             if (role != ConfiguredRole.CLIENT) {
                 DataDirectory.check(config.storage().dataDir()); // before this agent joins a cluster
             }
-            AgentConfig complete = ClusterDiscovery.complete(Joining.complete(config));
+            Vertx vertx = createVertx();
+            AgentConfig complete = ClusterDiscovery.complete(vertx, Joining.complete(vertx, config));
             Agent agent = FirstStart.await(complete.member()) instanceof FirstStart.Join join
-                    ? new Agent(complete.joining(join.endpoints()), join.voteMissing())
-                    : new Agent(complete, role == ConfiguredRole.VOTER);
+                    ? new Agent(vertx, complete.joining(join.endpoints()), join.voteMissing())
+                    : new Agent(vertx, complete, role == ConfiguredRole.VOTER);
             // Before the start, which can take minutes for a large store.
             Runnable shutDown = () -> agent.shutDown(failed.get(), restarts.get());
             Runtime.getRuntime().addShutdownHook(new Thread(shutDown, "stop"));

@@ -8,7 +8,6 @@ import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.storeclient.identity.OwnIdentity;
 import dev.rollcall.agent.storeclient.identity.TrustClient;
 import dev.rollcall.agent.transport.net.HostAddress;
-import dev.rollcall.agent.transport.net.HostResolver;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.registry.platform.settings.ConfigException;
@@ -21,8 +20,6 @@ import dev.rollcall.storage.api.TrustErrors;
 import dev.rollcall.storage.sqlite.DataDirectory;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.file.Path;
@@ -66,16 +63,11 @@ public final class Joining {
      *
      * @throws StartException if the cluster refuses this host
      */
-    public static AgentConfig complete(AgentConfig config) {
+    public static AgentConfig complete(Vertx vertx, AgentConfig config) {
         AgentConfig.Enrolled enrolled = config.enrolled();
         if (enrolled == null || enrolled.founds() || !mayHaveToEnroll(enrolled)) {
             return config;
         }
-        Vertx vertx = Vertx.vertx(new VertxOptions()
-                .setEventLoopPoolSize(1)
-                .setAddressResolverOptions(HostResolver.vertxOptions())
-                .setFileSystemOptions(
-                        new FileSystemOptions().setFileCachingEnabled(false).setClassPathResolvingEnabled(false)));
         try {
             return enrolled.reload().load(new Joining(config, enrolled, vertx).joinOrFound());
         } catch (IOException e) {
@@ -83,8 +75,6 @@ public final class Joining {
                     "cannot write " + enrolled.identity().directory() + " (" + e + "): set --data-dir", e);
         } catch (ConfigException e) {
             throw new StartException(e.line(), e);
-        } finally {
-            vertx.close();
         }
     }
 

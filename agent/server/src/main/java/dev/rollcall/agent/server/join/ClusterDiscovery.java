@@ -53,17 +53,16 @@ public final class ClusterDiscovery {
      *
      * @throws StartException if the token is unknown or the cluster has enough other members
      */
-    public static AgentConfig complete(AgentConfig config) {
+    public static AgentConfig complete(Vertx vertx, AgentConfig config) {
         AgentConfig.DiscoveryService service = config.cluster().discovery();
         if (service == null) {
             return config;
         }
-        Vertx vertx = Vertx.vertx();
+        List<StoreEndpoint> endpoints =
+                service.endpoints().stream().map(StoreEndpoint::parse).toList();
+        ClientOptions options = ClientOptions.DEFAULT.withTls(service.tls());
+        Upstream upstream = new Upstream(vertx, endpoints, options, new Random());
         try {
-            List<StoreEndpoint> endpoints =
-                    service.endpoints().stream().map(StoreEndpoint::parse).toList();
-            ClientOptions options = ClientOptions.DEFAULT.withTls(service.tls());
-            Upstream upstream = new Upstream(vertx, endpoints, options, new Random());
             AgentConfig.Credentials user = service.user();
             EtcdClient client = new EtcdClient(
                     vertx, user == null ? upstream : new AuthenticatedBackend(upstream, user.user(), user.password()));
@@ -71,7 +70,7 @@ public final class ClusterDiscovery {
             log.info("found the members of the cluster: {}", members);
             return config.withBootstrap(config.cluster().bootstrap().creating(members));
         } finally {
-            vertx.close();
+            upstream.close();
         }
     }
 
