@@ -4,12 +4,14 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What an agent reports about its certificates, so that {@code doctor} can examine it without a connection to it. The lists have
- * {@link AuthorityIds} of outside authorities, and are empty if they are unknown or do not apply.
+ * short ids of outside authorities, and are empty if they are unknown or do not apply.
  *
  * @param enrolled whether it runs with {@code --init} or has joined with an invitation
  * @param insecure whether it is enrolled and has {@code --insecure}
@@ -29,6 +31,12 @@ public record AgentTrust(
         List<String> clients,
         List<String> chain,
         @Nullable Instant expiring) {
+    /** A longer list counts as unknown. */
+    private static final int MAX_IDS = 16;
+
+    private static final Predicate<String> IS_ID =
+            Pattern.compile("[0-9a-f]{8}:[0-9a-f]{0,16}").asMatchPredicate();
+
     /** An agent without TLS, or one that reports nothing. */
     public static final AgentTrust NONE =
             new AgentTrust(false, false, false, List.of(), List.of(), List.of(), List.of(), null);
@@ -36,6 +44,17 @@ public record AgentTrust(
     private static final String FIELD = "trust";
     private static final int OBJECT_BYTES = 160;
     private static final int ID_BYTES = 80;
+
+    public AgentTrust {
+        servers = known(servers);
+        peers = known(peers);
+        clients = known(clients);
+        chain = known(chain);
+    }
+
+    private static List<String> known(List<String> ids) {
+        return ids.size() <= MAX_IDS && ids.stream().allMatch(IS_ID) ? ids : List.of();
+    }
 
     /** Reads the field of {@link #addTo}. Any client of the store may have written it. */
     public static AgentTrust of(JsonReader agent) {
@@ -47,10 +66,10 @@ public record AgentTrust(
                             json.flag("enrolled"),
                             json.flag("insecure"),
                             json.flag("outside"),
-                            AuthorityIds.checked(json.texts("servers")),
-                            AuthorityIds.checked(json.texts("peers")),
-                            AuthorityIds.checked(json.texts("clients")),
-                            AuthorityIds.checked(json.texts("chain")),
+                            json.texts("servers"),
+                            json.texts("peers"),
+                            json.texts("clients"),
+                            json.texts("chain"),
                             json.has("expiring") ? json.time("expiring") : null);
         } catch (InvalidServiceException malformed) {
             return NONE;

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.cli.doctor;
 
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
+import dev.rollcall.agent.transport.tls.AuthorityIds;
 import dev.rollcall.registry.model.AgentTrust;
-import dev.rollcall.registry.model.AuthorityIds;
 import dev.rollcall.registry.model.JsonReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -2,9 +2,9 @@ package dev.rollcall.agent.adapters.http.discovery;
 
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
+import dev.rollcall.agent.transport.tls.AuthorityIds;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.registry.model.AgentTrust;
-import dev.rollcall.registry.model.AuthorityIds;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.Vertx;
 import java.security.cert.X509Certificate;
