@@ -92,7 +92,7 @@ public final class Gate {
     public ReadScope scopeOf(ServerCall call, Http2Headers headers) {
         Caller given = Caller.ofGrpc(headers, call.remoteAddress(), call.commonName(), false);
         // No agent forwards these calls, and the store would report the rights of any user that one names.
-        Caller caller = given.token() == null && given.via() == null
+        Caller caller = given.token() == null && given.claim() == null
                 ? given
                 : Caller.ofGrpc(headers, call.remoteAddress(), null, false);
         boolean trusted = policy.trusts(call.isLocal(), RelayHeaders.withoutEnvoysOwn(name -> headers.getAll(name)));

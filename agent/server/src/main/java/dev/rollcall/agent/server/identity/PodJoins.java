@@ -67,7 +67,7 @@ public final class PodJoins implements Backend {
 
     private Future<byte[]> enroll(EnrollRequest request, CallContext context) {
         String token = request.getAccountToken();
-        if (token.isEmpty() || context.caller().via() != null) {
+        if (token.isEmpty()) {
             return member.unary(EtcdMethod.ENROLL, request.toByteArray(), context);
         }
         return verify(token, MAX_AGE_NANOS)

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param address where the request comes from, for logs
  * @param token null if the request has none
  * @param commonName common name of the client's certificate if it was verified and counts, otherwise null. In a cluster with an
- *     authority, it is the fingerprint of the client's key, or the user that an agent names
- * @param via fingerprint of the agent that has named {@code commonName}; null if the client has connected itself
+ *     authority, it is the fingerprint of the client's key, or the user that this agent names
+ * @param claim the user that another agent has named; null for none
  * @param local whether a program on this host has called etcd's API without a token, and not for another
  */
 public record Caller(
@@ -29,7 +29,7 @@ public record Caller(
         String address,
         @Nullable String token,
         @Nullable String commonName,
-        @Nullable String via,
+        @Nullable Claim claim,
         boolean local) {
     /** This process itself. */
     public static final Caller AGENT = new Caller(Kind.AGENT, "this agent", null, null);
@@ -50,6 +50,13 @@ public record Caller(
         /** Another agent, for its client. Its certificate does not count, as for etcd's gateway. */
         FORWARDED
     }
+
+    /**
+     * What another agent says of its caller. Only a member can tell what that agent may claim, so no agent passes it on.
+     *
+     * @param agentKey fingerprint of that agent
+     */
+    public record Claim(String agentKey, String user) {}
 
     /** A caller that has connected itself. */
     public Caller(Kind kind, String address, @Nullable String token, @Nullable String commonName) {
@@ -75,9 +82,12 @@ public record Caller(
             return new Caller(Kind.CLIENT, address, text, commonName, null, direct);
         }
         CharSequence named = UserNames.isFingerprint(commonName) ? headers.get(USER) : null;
-        return named == null
-                ? new Caller(Kind.FORWARDED, address, text, null)
-                : new Caller(Kind.FORWARDED, address, text, named.toString(), commonName, false);
+        if (named == null || commonName == null) {
+            return new Caller(Kind.FORWARDED, address, text, null);
+        }
+        return commonName.contentEquals(named)
+                ? new Caller(Kind.FORWARDED, address, text, commonName)
+                : new Caller(Kind.FORWARDED, address, text, null, new Claim(commonName, named.toString()), false);
     }
 
     /**
@@ -149,7 +159,7 @@ public record Caller(
 
     /** Returns this caller with another token; null for none. */
     public Caller withToken(@Nullable String other) {
-        return new Caller(kind, address, other, commonName, via, local);
+        return new Caller(kind, address, other, commonName, claim, local);
     }
 
     /** Returns this caller as a user that this agent vouches for. */

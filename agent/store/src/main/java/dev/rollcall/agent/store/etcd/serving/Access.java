@@ -1,6 +1,7 @@
 package dev.rollcall.agent.store.etcd.serving;
 
 import dev.rollcall.agent.transport.call.CallContext;
+import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.storage.api.AccessToken;
@@ -61,13 +62,13 @@ public final class Access {
             return known(forwarded == null ? user : user.naming(userOf(forwarded.commonName())));
         }
         String commonName = context.caller().commonName();
-        String via = context.caller().via();
-        if (via != null && commonName != null) {
+        Caller.Claim claim = context.caller().claim();
+        if (claim != null) {
             if (!state().trust().hasAuthority()) {
                 return Principal.ANONYMOUS;
             }
-            Principal agent = state().principal(via, Principal.ANY_REVISION);
-            String named = userOf(commonName);
+            Principal agent = state().principal(claim.agentKey(), Principal.ANY_REVISION);
+            String named = userOf(claim.user());
             return named.equals(agent.user()) ? agent : known(agent.naming(named));
         }
         // This process names the user of the voters, which may not have been created.
@@ -82,7 +83,10 @@ public final class Access {
 
     /** Whether the caller has a key that this member does not know, and that may have been enrolled at another one. */
     public boolean hasUnknownKey(CallContext context) {
-        return isUnknownKey(context.caller().via()) || isUnknownKey(context.commonName());
+        Caller.Claim claim = context.caller().claim();
+        return claim == null
+                ? isUnknownKey(context.commonName())
+                : isUnknownKey(claim.agentKey()) || isUnknownKey(claim.user());
     }
 
     private boolean isUnknownKey(@Nullable String name) {
