@@ -33,6 +33,12 @@ public record RestoredTrust(List<AuthRow> rows, boolean keepsNewer) {
         rows.addAll(only(audited, AuthRow.Kind.AUDIT));
         if (keepsNewer) {
             rows.addAll(only(replaced, AuthRow.Kind.REVOCATION));
+            long last = lastRecord(snapshot);
+            List<AuditRecord> later = log(replaced).records().stream()
+                    .filter(record -> record.getSequence() > last)
+                    .toList();
+            rows.addAll(
+                    new LaterRestrictions(AuthState.EMPTY.with(snapshot), AuthState.EMPTY.with(replaced)).rows(later));
         }
         if (keepsNewer && newer.version() > saved.version()) {
             rows.addAll(deletions(snapshot, AuthRow.Kind.AUTHORITY));

@@ -55,7 +55,7 @@ record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump, Consu
         notes.accept(
                 trust.keepsNewer()
                         ? "the revocations, authorities and audit records of the replaced store are kept"
-                        : "revocations and rotations since the snapshot are lost: revoke those hosts and operators again. After a"
+                        : "revocations and rotations since the snapshot are lost: revoke those hosts, operators, tokens and grants again. After a"
                                 + " lost rotation, each host needs a new invitation");
     }
 
