@@ -11,6 +11,7 @@ import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import dev.rollcall.storage.mvcc.KvWriter;
 import dev.rollcall.storage.mvcc.Reject;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -83,6 +84,20 @@ record KvCommands(KvWriter writer, LeaseTable leases, int maxChanges) {
             writer.delete(key);
         }
         return response.setDeleted(keys.size());
+    }
+
+    /** Deletes the keys with these prefixes, as far as they fit in one revision. A prefix ends with an ASCII character. */
+    void deleteAll(List<String> prefixes) {
+        int room = maxChanges;
+        for (String prefix : prefixes) {
+            byte[] end = prefix.getBytes(StandardCharsets.UTF_8);
+            end[end.length - 1]++;
+            List<byte[]> keys = room == 0
+                    ? List.of()
+                    : writer.keys(KeyInterval.of(ByteString.copyFromUtf8(prefix), ByteString.copyFrom(end)), room);
+            keys.forEach(writer::delete);
+            room -= keys.size();
+        }
     }
 
     static KeyInterval range(DeleteRangeRequest request) {

@@ -97,7 +97,7 @@ public final class ReplicatedState {
         memberCommands = new MemberCommands(members, pending);
         authCommands = new AuthCommands(auth, pending);
         audit = new AuditTrail(auth, pending, members);
-        trustCommands = new TrustCommands(auth, pending, kv, audit);
+        trustCommands = new TrustCommands(auth, pending, kv, kvCommands, audit);
         image.alarms().forEach(alarms::raise);
         image.members().forEach(members::put);
         auth.restore(image.auth());

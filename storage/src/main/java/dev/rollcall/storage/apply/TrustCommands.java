@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  * Applies changes of authorities, invitations and enrollments. They create no auth revision, which would fail the requests of
  * others. Owned by the apply thread.
  */
-record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTrail audit) {
+record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvCommands keys, AuditTrail audit) {
     static final int ENROLLMENTS_MAX = 10_000;
     static final int INVITATIONS_MAX = 10_000;
 
@@ -108,8 +108,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
         boolean full = trust().invitations().size() >= INVITATIONS_MAX;
         List<AuthRow> rows = new ArrayList<>();
         for (Invitation old : trust().invitations().values()) {
-            boolean over = old.getUsed() >= old.getUses() || old.getExpiresMs() <= nowMs;
-            if ((full && over) || old.getExpiresMs() + INVITATION_KEPT_MS < nowMs) {
+            if ((full && !isOpen(old, nowMs)) || old.getExpiresMs() + INVITATION_KEPT_MS < nowMs) {
                 rows.add(AuthRows.deletion(AuthRow.Kind.INVITATION, old.getId()));
             }
         }
@@ -124,6 +123,10 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
                 invitation.getId(),
                 describe(invitation.getKind(), invitation.getName(), invitation.getRolesList()) + ", uses "
                         + invitation.getUses());
+    }
+
+    private static boolean isOpen(Invitation invitation, long nowMs) {
+        return invitation.getUsed() < invitation.getUses() && invitation.getExpiresMs() > nowMs;
     }
 
     private static String describe(HolderKind kind, String name, List<String> roles) {
@@ -265,12 +268,25 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
             }
             end(rows, List.of(ended));
             author.record("key.revoke", ended.getUsers(0), "");
+            trust().invitations().values().stream()
+                    .filter(each ->
+                            each.getCreator().equals(ended.getFingerprint()) && givesRoot(each) && isOpen(each, nowMs))
+                    .forEach(each -> withdraw(each.getId(), "with the key of " + ended.getUsers(0), author));
         } else if (trust().invitations().containsKey(request.getInvitation())) {
-            extend(List.of(AuthRows.deletion(AuthRow.Kind.INVITATION, request.getInvitation())));
-            author.record("invitation.revoke", request.getInvitation(), "");
+            withdraw(request.getInvitation(), "", author);
         } else {
             throw TrustErrors.refusal("that key or invitation is revoked already");
         }
+    }
+
+    /** Other invitations outlast their creator, because running hosts without a disk depend on them. */
+    private static boolean givesRoot(Invitation invitation) {
+        return invitation.getKind() == HolderKind.OPERATOR || invitation.getKind() == HolderKind.VOTER;
+    }
+
+    private void withdraw(String invitation, String detail, AuditTrail.Author author) {
+        extend(List.of(AuthRows.deletion(AuthRow.Kind.INVITATION, invitation)));
+        author.record("invitation.revoke", invitation, detail);
     }
 
     private List<AuthRow> revocation(Enrollment ended, long nowMs) {
@@ -327,6 +343,8 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, AuditTra
                 .flatMap(role -> role.getKeyPermissionList().stream())
                 .forEach(permission -> ServiceRanges.of(permission).findFirst().ifPresent(kv.usage()::untrack));
         restrict(rows, ended);
+        keys.deleteAll(
+                ended.stream().flatMap(each -> each.getPrefixesList().stream()).toList());
     }
 
     private void restrict(List<AuthRow> rows, Collection<Enrollment> ended) {

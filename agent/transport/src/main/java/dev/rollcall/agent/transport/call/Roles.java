@@ -63,9 +63,12 @@ public final class Roles {
 
     /** Returns the role for the records of a user's agents. It is apart, because several users can share the role of a service. */
     public static Role ofAgents(String user) {
-        return role(
-                "agents-" + user,
-                List.of(writable("rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/")));
+        return role("agents-" + user, List.of(writable(agentKeys(user))));
+    }
+
+    /** Returns the prefix of the records of a user's agents. */
+    public static String agentKeys(String user) {
+        return "rollcall/agents/" + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/";
     }
 
     /** Returns the role for the link of another site, which has the name of its user. */

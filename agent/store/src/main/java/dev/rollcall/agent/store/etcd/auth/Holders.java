@@ -86,6 +86,9 @@ final class Holders {
                         .map(each -> each.getName().toStringUtf8())
                         .toList())
                 .addAllRoles(names(command.getRolesList()))
+                .addAllPrefixes(command.getUsersList().stream()
+                        .map(each -> Roles.agentKeys(each.getName().toStringUtf8()))
+                        .toList())
                 .setEphemeral(invitation.getEphemeral())
                 .setInvitation(invitation.getId())
                 .setHolding(holding);

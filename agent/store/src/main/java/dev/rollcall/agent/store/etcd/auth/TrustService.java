@@ -35,6 +35,7 @@ import dev.rollcall.storage.files.Sha256;
 import io.vertx.core.Future;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /** The methods of the Trust service for operators: invitations, revocations, rotations and the audit. */
@@ -108,6 +109,8 @@ public record TrustService(SharedComponents shared) {
                 .addAllRoles(request.getKind() == HolderKind.OPERATOR ? List.of(AuthState.ROOT) : Holders.names(roles))
                 .setEphemeral(request.getEphemeral())
                 .setUses(request.getUses())
+                .setCreator(Objects.requireNonNullElse(
+                        shared.access().principal(context).fingerprint(), ""))
                 .setExpiresMs(
                         shared.runtime().currentTimeMillis() + TimeUnit.SECONDS.toMillis(request.getTtlSeconds()));
         InviteResponse response = InviteResponse.newBuilder()
