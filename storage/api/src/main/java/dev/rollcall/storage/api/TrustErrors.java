@@ -28,6 +28,13 @@ public final class TrustErrors {
         return new EtcdException(GrpcStatus.FAILED_PRECONDITION, "rollcall: " + reason);
     }
 
+    /** Whether a repetition would fail in the same way. */
+    public static boolean isRefusal(@Nullable Throwable failure) {
+        return failure instanceof EtcdException error
+                && !EtcdError.NOT_SUPPORTED_FOR_LEARNER.matches(error)
+                && (error.code() == GrpcStatus.FAILED_PRECONDITION || error.code() == GrpcStatus.UNAUTHENTICATED);
+    }
+
     public static boolean isRevoked(@Nullable Throwable failure) {
         return failure instanceof EtcdException error && error.text().startsWith(REVOKED);
     }

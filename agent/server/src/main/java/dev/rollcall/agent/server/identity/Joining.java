@@ -157,7 +157,7 @@ public final class Joining {
             } catch (EtcdException e) {
                 if (TrustErrors.isRevoked(e)) {
                     identity.discard();
-                } else if (TrustClient.isRefusal(e)) {
+                } else if (TrustErrors.isRefusal(e)) {
                     throw new StartException(reason(e), e);
                 } else {
                     pause(reason(e));

@@ -131,7 +131,7 @@ public final class Renewals {
                 }
                 return;
             } catch (EtcdException e) {
-                if (TrustClient.isRefusal(e)) {
+                if (TrustErrors.isRefusal(e)) {
                     throw new StartException("--init: " + Joining.reason(e), e);
                 }
                 log.debug("founding: will retry: {}", e.getMessage());
@@ -310,7 +310,7 @@ public final class Renewals {
         return response;
     }
 
-    /** A voter that was off while all others were replaced knows none of their keys, and so cannot catch up by itself. */
+    /** A voter that was off while its leader joined lacks the key of that, and so cannot catch up by itself. */
     private Future<?> askOthersIfAlone(AsyncResult<CertificateResponse> last) {
         report(last.cause());
         withoutLeader = last.succeeded() && last.result().getHasLeader() ? 0 : withoutLeader + 1;
@@ -322,13 +322,27 @@ public final class Renewals {
                 ? new TrustClient(vertx, others, identity.tls())
                         .renew(request())
                         .onFailure(this::report)
-                        .compose(this::apply)
+                        .compose(told -> told.getRoster().getVersion()
+                                        > identity.roster().getVersion()
+                                ? askKnown(others)
+                                : Future.succeededFuture())
                 : Future.succeededFuture();
+    }
+
+    /** The roster opens the peer port, for which the key of the authority must not suffice. */
+    private Future<CertificateResponse> askKnown(List<StoreEndpoint> others) {
+        return new TrustClient(vertx, others, identity.tls().ofKnownVoters())
+                .renew(request())
+                .onFailure(cause -> log.error(
+                        "the voters have changed, and none that this one knows responds: if all were replaced, start it with the invitation of"
+                                + " 'rollcall invite --voter --name {}' and an empty --data-dir",
+                        config.identity().name()))
+                .compose(this::apply);
     }
 
     /** An outage has its own lines in the log. */
     private void report(@Nullable Throwable failure) {
-        String refusal = failure != null && TrustClient.isRefusal(failure) ? Joining.reason(failure) : "";
+        String refusal = failure != null && TrustErrors.isRefusal(failure) ? Joining.reason(failure) : "";
         if (!refusal.isEmpty() && !refusal.equals(reported)) {
             log.error(
                     "the key of {} does not count in its cluster: {}",

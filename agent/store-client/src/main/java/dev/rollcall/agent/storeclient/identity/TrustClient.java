@@ -15,8 +15,6 @@ import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
-import dev.rollcall.storage.api.EtcdException;
-import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.InvitationText;
 import dev.rollcall.storage.api.RenewRequest;
 import dev.rollcall.storage.api.TrustErrors;
@@ -51,12 +49,6 @@ public record TrustClient(Vertx vertx, List<StoreEndpoint> voters, ClusterTls tl
 
     public Future<CertificateResponse> renew(RenewRequest request) {
         return call(EtcdMethod.RENEW, request);
-    }
-
-    /** Whether a repetition would fail in the same way. */
-    public static boolean isRefusal(Throwable failure) {
-        return failure instanceof EtcdException error
-                && (error.code() == GrpcStatus.FAILED_PRECONDITION || error.code() == GrpcStatus.UNAUTHENTICATED);
     }
 
     private Future<CertificateResponse> call(EtcdMethod method, Message request) {

@@ -9,8 +9,6 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
-import dev.rollcall.storage.api.EtcdException;
-import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.InvitationText;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RenewRequest;
@@ -31,6 +29,8 @@ final class JoiningHost {
     private int writes;
     private int refusals;
     private long lastWrite;
+    /** Whether an attempt to join may still take effect. The host then starts again after a refusal. */
+    private boolean undecided;
 
     JoiningHost(Simulation world, String name, InvitationText invitation) {
         HolderKey key = HolderKey.create();
@@ -51,17 +51,22 @@ final class JoiningHost {
     }
 
     void join() {
+        boolean wasEnrolled = world.enrolled.counts(fingerprint);
         world.calls.send(caller, EtcdMethod.ENROLL, joining, result -> {
             if (result.succeeded()) {
                 save(result.result());
                 write();
                 renew();
-            } else if (result.cause() instanceof EtcdException error
-                    && error.code() == GrpcStatus.FAILED_PRECONDITION) {
+            } else if (TrustErrors.isRefusal(result.cause()) && !TrustErrors.isRevoked(result.cause())) {
                 world.journal.count(Seen.HOSTS_REFUSED);
                 world.journal.check(
-                        !world.enrolled.counts(fingerprint), () -> "(32) the enrolled " + caller + " is refused");
+                        !wasEnrolled || !world.enrolled.counts(fingerprint),
+                        () -> "(32) the enrolled " + caller + " is refused");
+                if (undecided) {
+                    later(SECOND, this::join);
+                }
             } else if (!TrustErrors.isRevoked(result.cause())) {
+                undecided = true;
                 later(SECOND / 4, this::join);
             }
         });

@@ -2,6 +2,8 @@ package dev.rollcall.agent.transport.tls;
 
 import java.io.IOException;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The TLS of one holder in a cluster that has an authority of its own.
@@ -30,6 +32,12 @@ public record ClusterTls(
         CLIENT_PORT,
         /** Between two voters. */
         PEERS
+    }
+
+    /** Returns the TLS of a voter that accepts only the keys of the voters that it knows, and no authority. */
+    public ClusterTls ofKnownVoters() {
+        Set<String> known = Stream.concat(voters.stream(), outsideKeys.stream()).collect(Collectors.toSet());
+        return new ClusterTls(key, chain, Set.of(), voters, known, allMembersEnrolled);
     }
 
     /** Returns the TLS of a holder that trusts these authorities, given in PEM, and is no voter. */

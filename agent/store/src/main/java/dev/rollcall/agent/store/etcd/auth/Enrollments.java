@@ -138,8 +138,8 @@ public final class Enrollments {
     /** Returns the fingerprint of a caller that holds its key itself. */
     private static String provenKey(CallContext context) {
         String name = context.commonName();
-        String via = context.caller().via();
-        if (name == null || !UserNames.isFingerprint(name) || (via != null && !via.equals(name))) {
+
+        if (name == null || !UserNames.isFingerprint(name)) {
             throw new EtcdException(
                     GrpcStatus.UNAUTHENTICATED,
                     "rollcall: joining and renewing need a key, on a connection to a voter of a cluster that --init has founded");
@@ -230,12 +230,11 @@ public final class Enrollments {
                 || held.getAuthority() != fresh.getAuthority()
                 || Math.abs(fresh.getExpiresMs() - held.getExpiresMs()) > lifeMs / 2
                 || (holder.getKind() == HolderKind.HOST && !address.equals(held.getAddress()));
-        Holding holding = (due ? fresh : held)
-                .toBuilder()
-                        .setAddress(address)
-                        .setRun(held.getRun())
-                        .setOutsideKey(holder.getKind() == HolderKind.VOTER ? held.getOutsideKey() : "")
-                        .build();
+        Holding holding = fresh.toBuilder()
+                .setExpiresMs(due ? fresh.getExpiresMs() : held.getExpiresMs())
+                .setRun(held.getRun())
+                .setOutsideKey(holder.getKind() == HolderKind.VOTER ? held.getOutsideKey() : "")
+                .build();
         Future<String> chain = due
                 ? signers.run(share -> Issuer.chain(trust, holder, holding, request.getHostsList()))
                 : Future.succeededFuture("");
