@@ -1,30 +1,19 @@
 package dev.rollcall.agent.cli;
 
-import com.google.protobuf.ByteString;
-import dev.rollcall.agent.storeclient.TxnParts;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.Enrollment;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.HolderKind;
-import dev.rollcall.storage.api.KeyValue;
-import dev.rollcall.storage.api.LeaseRevokeRequest;
-import dev.rollcall.storage.api.LeaseRevokeResponse;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.MemberRemoveRequest;
 import dev.rollcall.storage.api.MemberRemoveResponse;
-import dev.rollcall.storage.api.RequestOp;
 import dev.rollcall.storage.api.RevokeRequest;
 import dev.rollcall.storage.api.RevokeResponse;
-import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -42,8 +31,8 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
     /** A voter that was just removed may have been the leader. */
     private static final int ATTEMPTS = 20;
 
-    /** The removal of a leader can take effect and still time out. */
-    private static final int REMOVAL_ATTEMPTS = 3;
+    /** The removal of a leader can take effect and still time out, and a new voter counts as healthy only after 5 s. */
+    private static final int REMOVAL_ATTEMPTS = 12;
 
     private static final long RETRY_MS = 500;
 
@@ -79,8 +68,8 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
                     JsonObject.of("revoked", name, "kind", "invitation"),
                     "the invitation " + name + " is revoked; the hosts that have used it stay");
         } else {
-            throw new CommandException(
-                    "no host, operator, site or invitation is called '" + name + "': see 'rollcall auth list'");
+            throw new CommandException("no host, operator, site or invitation is called '" + name
+                    + "', or it is revoked already: see 'rollcall auth list'");
         }
     }
 
@@ -91,6 +80,14 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
     private void revoke(Enrollment holder, DescribeResponse cluster) {
         SavedIdentity own = identity();
         boolean voter = holder.getKind() == HolderKind.VOTER;
+        if (voter
+                && cluster.getEnrollmentsList().stream()
+                                .filter(each -> each.getKind() == HolderKind.VOTER)
+                                .count()
+                        == 1) {
+            throw new CommandException(
+                    holder.getName() + " is the last voter: first add others with 'rollcall invite --voter --uses 2'");
+        }
         if (voter && own != null && own.identity().key().fingerprint().equals(holder.getFingerprint())) {
             throw new CommandException("this command has the key of " + holder.getName()
                     + ": run it on another voter, or after 'rollcall login'");
@@ -103,7 +100,8 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
                 .build();
         repeat(() -> send(EtcdMethod.REVOKE, request, RevokeResponse.parser()), voter ? ATTEMPTS : 1);
         refreshLogin();
-        int instances = IdentityRows.isHost(holder) ? endInstances(holder) : 0;
+        RevokedInstances found = endInstances(holder, cluster);
+        int instances = found.ended();
         List<String> lines = new ArrayList<>(List.of(qualified(holder).replace(':', ' ') + " is revoked"
                 + (instances == 0
                         ? ""
@@ -113,6 +111,11 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
         if (voter) {
             lines.add("its disk has the key of the authority: run 'rollcall certs rotate'");
         }
+        if (holder.getKind() == HolderKind.OPERATOR) {
+            lines.add(
+                    "its invitations for operators and voters have ended; 'rollcall audit' shows what else it has created");
+        }
+        lines.addAll(found.advice());
         cluster.getInvitationsList().stream()
                 .filter(each ->
                         each.getId().equals(holder.getInvitation()) && IdentityRows.isOpen(each, cluster.getNowMs()))
@@ -153,7 +156,10 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
             repeat(() -> members(name).forEach(this::remove), REMOVAL_ATTEMPTS);
         } catch (CommandException e) {
             throw new CommandException(
-                    name + " is not revoked, because removing its member has failed: " + e.getMessage());
+                    name + " is not revoked, because removing its member has failed: " + e.getMessage()
+                            + (String.valueOf(e.getMessage()).contains(EtcdError.UNHEALTHY.text())
+                                    ? "; the rest would have no quorum: first start or revoke the voter that is down"
+                                    : ""));
         }
     }
 
@@ -172,40 +178,15 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
                 MemberRemoveResponse.parser());
     }
 
-    /** Drains each instance before its lease ends, so that no agent keeps it as a suspect. Returns their number. */
-    private int endInstances(Enrollment host) {
+    private RevokedInstances endInstances(Enrollment holder, DescribeResponse cluster) {
+        if (!IdentityRows.isHost(holder)) {
+            return RevokedInstances.NONE;
+        }
         try (BlockingEtcdClient calls = etcdClient()) {
-            List<KeyValue> records = new ArrayList<>();
-            calls.scan(InstanceRecord.INSTANCES, pair -> {
-                ServiceInstance instance = InstanceRecord.decodeOrNull(
-                        pair.getKey().toStringUtf8(), pair.getValue().toStringUtf8());
-                if (instance != null
-                        && pair.getLease() != 0
-                        && !instance.details().external()
-                        && instance.agent().id().equals(host.getName())) {
-                    records.add(pair);
-                }
-            });
-            Set<Long> leases = new TreeSet<>();
-            for (KeyValue record : records) {
-                String drained = new JsonObject(record.getValue().toStringUtf8())
-                        .put("status", "draining")
-                        .put("reason", "its host is revoked")
-                        .encode();
-                RequestOp put = TxnParts.put(record.getKey(), ByteString.copyFromUtf8(drained), record.getLease());
-                var txn = TxnParts.when(TxnParts.modifiedAt(record.getKey(), record.getModRevision()), put);
-                calls.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser());
-                leases.add(record.getLease());
-            }
-            for (long lease : leases) {
-                var request = LeaseRevokeRequest.newBuilder().setID(lease).build();
-                calls.callUnless(
-                        EtcdError.LEASE_NOT_FOUND, EtcdMethod.LEASE_REVOKE, request, LeaseRevokeResponse.parser());
-            }
-            return records.size();
+            return RevokedInstances.end(calls, holder, cluster);
         } catch (CommandException e) {
-            report("the instances of " + host.getName() + " stay until their leases expire: " + e.getMessage());
-            return 0;
+            report("the instances of " + holder.getName() + " stay until their leases expire: " + e.getMessage());
+            return RevokedInstances.NONE;
         }
     }
 }
