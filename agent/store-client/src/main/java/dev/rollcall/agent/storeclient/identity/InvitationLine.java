@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 
@@ -21,12 +22,13 @@ public final class InvitationLine {
     private static final String PREFIX = "rc1.";
     private static final int MAX_CHARACTERS = 8_192;
     private static final int HASH_BYTES = 32;
+    private static final Pattern LONG_WORD = Pattern.compile("[\\w-]{65}");
 
     private InvitationLine() {}
 
-    /** Whether a value of {@code --join} is meant as an invitation. An address has a port. */
+    /** Whether a value of {@code --join} is meant as an invitation. An address has a port, and no label that is so long. */
     public static boolean isOne(String text) {
-        return text.strip().matches("rc\\d+\\.[^:]*");
+        return text.strip().matches("rc\\d+\\.[^:]*") || LONG_WORD.matcher(text).find();
     }
 
     public static String encode(InvitationText invitation) {
@@ -43,15 +45,15 @@ public final class InvitationLine {
     }
 
     /**
-     * Reads a line. It may have been wrapped.
+     * Reads a line. It may have been wrapped or quoted.
      *
      * @throws IllegalArgumentException with a message for the user, which contains no part of the text
      */
     public static InvitationText parse(String text) {
-        String line = text.replaceAll("\\s", "");
+        String line = text.replaceAll("[\\s\\uFEFF\"']", "");
         if (!line.startsWith(PREFIX) || line.length() > MAX_CHARACTERS) {
             throw new IllegalArgumentException(
-                    isOne(line) && !line.startsWith(PREFIX)
+                    line.matches("rc\\d+\\..*") && !line.startsWith(PREFIX)
                             ? "the invitation is of a later version: upgrade this program"
                             : "this is no invitation: use the line of 'rollcall invite' that begins with " + PREFIX);
         }

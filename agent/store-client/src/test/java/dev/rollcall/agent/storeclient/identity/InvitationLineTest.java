@@ -43,7 +43,7 @@ class InvitationLineTest {
             StringBuilder line = new StringBuilder(InvitationLine.encode(invitation));
             assertTrue(line.toString().matches("rc1\\.[\\w-]+"), "a shell needs no quotes for it");
             assertTrue(InvitationLine.isOne(line.toString()));
-            for (String space : List.of(" ", "\r\n", "\t")) {
+            for (String space : List.of(" ", "\r\n", "\t", "\uFEFF", "\"", "'")) {
                 line.insert(random.nextInt(line.length() + 1), space);
             }
             assertEquals(invitation, InvitationLine.parse(line.toString()));
@@ -85,6 +85,16 @@ class InvitationLineTest {
             }
             assertDamaged(InvitationLine.encode(wrong.build()));
         }
+    }
+
+    @Test
+    void takesALineWithoutItsStartForNoAddress() {
+        String cut = InvitationLine.encode(invitation()).substring(1 + random.nextInt(20));
+        assertTrue(InvitationLine.isOne(cut), "the error about an address would quote it");
+        assertEquals(
+                "this is no invitation: use the line of 'rollcall invite' that begins with rc1.",
+                assertThrows(IllegalArgumentException.class, () -> InvitationLine.parse(cut))
+                        .getMessage());
     }
 
     @Test
