@@ -29,7 +29,7 @@ def first_container(manual: Manual, engine: Engine, *_: Engine) -> None:
     manual.run(engine, SECTION, lines=[line for line in manual.lines(SECTION) if line.startswith(("docker run", "until"))])
     require("kept" in engine.sh("docker exec rollcall rollcall kv get key"), "the data has not outlasted the container")
     engine.sh("docker rm --force rollcall")
-    refusal = engine.sh(f"docker run --rm {IMAGE} agent --listen-client-urls http://0.0.0.0:2379 2>&1 || echo status $?")
+    refusal = engine.sh(f"docker run {IMAGE} agent --listen-client-urls http://0.0.0.0:2379 2>&1 || echo status $?")
     require("--insecure" in refusal and "status 2" in refusal, f"the image opens a listener without TLS by itself: {refusal}")
     manual.run(engine, OPEN_SECTION)
     engine.until("the open agent accepts a write", lambda: send("127.0.0.1", 2379, "/v3/kv/put", "POST", {"key": "a2V5"}))

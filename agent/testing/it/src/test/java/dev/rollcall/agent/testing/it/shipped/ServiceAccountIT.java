@@ -254,6 +254,11 @@ class ServiceAccountIT {
             voter.start();
         }
         voters.forEach(Pod::awaitReady);
+        // A new voter is ready before it votes.
+        Await.until("all vote", 180, () -> {
+            String members = curl(voters.get(0).ports.get(0), "/v3/cluster/member/list", "-d{}");
+            return members.split("clientURLs", -1).length > voters.size() && !members.contains("isLearner");
+        });
     }
 
     private Pod installOneVoter(String... options) throws Exception {

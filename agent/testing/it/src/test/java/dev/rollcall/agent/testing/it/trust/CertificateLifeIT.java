@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.storeclient.Program;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.security.cert.CertificateExpiredException;
@@ -14,7 +16,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -173,9 +177,17 @@ class CertificateLifeIT extends OnLan {
         LanHost kept = lan.sidecar("kept", n1, "web");
         LanHost stolen = lan.sidecar("stolen", n1, "web");
         String unused = n1.invite();
+        n1.rollcall("auth", "grant-service", "db", "--for", "host:kept");
+        Map<String, JsonObject> tokens = new TreeMap<>();
+        for (String user : List.of("ended", "removed", "staying")) {
+            tokens.put(user, new JsonObject(n1.rollcall("token", "create", user, "--lookups", "--json")));
+        }
         n1.rollcall("snapshot", "save", "saved.db");
         LanHost late = lan.sidecar("late", n1, "web");
         n1.rollcall("certs", "rotate");
+        n1.rollcall("token", "revoke", tokens.get("ended").getString("id"));
+        n1.rollcall("auth", "remove-user", "removed");
+        n1.rollcall("auth", "revoke-service", "db", "--for", "host:kept");
         n1.await("has a current backup", () -> n1.get("/metrics").contains("rollcall_backup_outdated 0"));
         int logged = n1.agent().log().length();
         n1.rollcall("revoke", "stolen");
@@ -188,6 +200,14 @@ class CertificateLifeIT extends OnLan {
         voters.subList(1, 3).forEach(voter -> voter.start("--join", invitation));
         n1.await("has three voters", () -> n1.voters().size() == 3);
         kept.await("reads again", () -> !kept.readStore().isEmpty());
+        assertEquals(new JsonArray().add("web"), n1.identities().get("kept").getJsonArray("rights"));
+        for (String user : tokens.keySet()) {
+            String header = "Authorization: Bearer " + tokens.get(user).getString("token");
+            assertEquals(
+                    user.equals("staying") ? 200 : 401,
+                    late.status("https://" + n1.address() + ":2379/v1/services", "-k", "-H", header),
+                    user);
+        }
         assertThrows(IOException.class, stolen::readStore);
         late.awaitLog("as after a restore from an older snapshot: join with a new invitation");
         late.start(Lan.serving("web", n1.invite("--services", "web")));
@@ -202,5 +222,32 @@ class CertificateLifeIT extends OnLan {
                 spare.rollcall("snapshot", "restore", "" + n1.home().resolve("saved.db")));
         spare.start("--init").awaitReady();
         assertEquals(Set.of("spare", "kept", "stolen"), spare.identities().keySet());
+    }
+
+    @Test
+    void voterLearnsOfNewLeaderFromVoterThatItKnows() throws Exception {
+        Program.assume("etcdctl");
+        List<LanHost> voters = lan.threeVoters("--voters", "5");
+        LanHost n1 = voters.get(0);
+        LanHost absent = voters.get(2);
+        absent.stop();
+        String invitation = n1.invite("--voter", "--uses", "2");
+        lan.host("n4").start("--join", invitation);
+        lan.host("n5").start("--join", invitation);
+        n1.await("has five voters", () -> n1.voters().size() == 5);
+        String member = n1.run("sh", "-c", "etcdctl member list | grep n4").split(",", -1)[0];
+        n1.run(
+                "etcdctl",
+                "--endpoints=https://" + n1.address() + ":2379,https://"
+                        + voters.get(1).address() + ":2379",
+                "--cacert=" + n1.identity("ca.crt"),
+                "--cert=" + n1.identity("own.crt"),
+                "--key=" + n1.identity("own.key"),
+                "move-leader",
+                member);
+
+        absent.restart().awaitReady();
+
+        assertEquals(5, absent.voters().size());
     }
 }

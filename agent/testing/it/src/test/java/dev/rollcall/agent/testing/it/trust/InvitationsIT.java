@@ -8,16 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.EnrollRequest;
 import io.vertx.core.json.JsonArray;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PublicKey;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.ZipInputStream;
@@ -232,6 +233,7 @@ class InvitationsIT extends OnLan {
         running.start("--join-file", "invitation").awaitReady();
         LanHost gone = lan.host("gone").start(Lan.serving("web", reusable));
         gone.await("is listed", () -> n1.addresses("web").contains(gone.address()));
+        n1.await("has its record", () -> n1.get("/v1/agents").contains("gone"));
         gone.agent().kill();
 
         n1.await("forgets it", () -> n1.identities().keySet().equals(Set.of("n1", "lasting", "running")));
@@ -245,32 +247,14 @@ class InvitationsIT extends OnLan {
         LanHost n1 = lan.founder("n1");
         LanHost guesser = lan.sidecar("guesser", n1, "web");
         String right = n1.invite("--operator", "alice");
-        byte[] request = EnrollRequest.newBuilder()
+        EnrollRequest request = EnrollRequest.newBuilder()
                 .setInvitation(InvitationLine.parse(right).toBuilder().setSecret(ByteString.copyFrom(new byte[16])))
                 .setPublicKey(
                         ByteString.copyFrom(guesser.certificate().getPublicKey().getEncoded()))
-                .build()
-                .toByteArray();
-        Files.write(
-                guesser.home().resolve("frame"),
-                ByteBuffer.allocate(5 + request.length)
-                        .put((byte) 0)
-                        .putInt(request.length)
-                        .put(request)
-                        .array());
-        List<String> curl = List.of(
-                "curl",
-                "-si",
-                "--http2",
-                "-H",
-                "Content-Type: application/grpc",
-                "--data-binary",
-                "@frame",
-                "https://" + n1.address() + ":2379/rollcallpb.Trust/Enroll");
-        String[] guess = LanHost.concat(curl, guesser.keyOptions()).toArray(String[]::new);
-
-        assertHas("is unknown", guesser.run(guess).replace("%20", " "));
-        n1.await("throttles", () -> guesser.run(guess).replace("%20", " ").contains("too many wrong invitations"));
+                .build();
+        Callable<String> guess = () -> guesser.grpc(n1, EtcdMethod.ENROLL, request, guesser.keyOptions());
+        assertHas("is unknown", guess.call());
+        n1.await("throttles", () -> guess.call().contains("too many wrong invitations"));
         assertHas("logged in as alice", lan.host("pc").rollcall("login", right));
     }
 

@@ -2,12 +2,15 @@ package dev.rollcall.agent.testing.it.trust;
 
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import com.google.protobuf.Message;
 import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.NativeErrors;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -253,6 +256,23 @@ public final class LanHost {
         Pattern line = Pattern.compile(refusal.formatted(address, commonName));
         voter.await(
                 "refuses " + commonName, () -> line.matcher(voter.agent.log()).find());
+    }
+
+    /** Makes a gRPC call with curl, and returns the headers and the body of its response. */
+    public String grpc(LanHost server, EtcdMethod method, Message request, String... options)
+            throws IOException, InterruptedException {
+        byte[] bytes = request.toByteArray();
+        Files.write(
+                home.resolve("frame"),
+                ByteBuffer.allocate(5 + bytes.length)
+                        .put((byte) 0)
+                        .putInt(bytes.length)
+                        .put(bytes)
+                        .array());
+        String url = "https://" + server.address + ":2379" + method.path();
+        List<String> curl = List.of(
+                "curl", "-si", "--http2", "-H", "Content-Type: application/grpc", "--data-binary", "@frame", url);
+        return run(concat(curl, options).toArray(String[]::new)).replace("%20", " ");
     }
 
     /** The options with which curl presents the key of this host's agent. */
