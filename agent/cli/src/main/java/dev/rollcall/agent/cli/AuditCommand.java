@@ -46,7 +46,9 @@ final class AuditCommand extends RemoteCommand implements Runnable {
         for (AuditRecord record :
                 send(EtcdMethod.AUDIT, request, AuditResponse.parser()).getRecordsList()) {
             String time = Instant.ofEpochMilli(record.getTimeMs()).toString();
-            String user = record.getUser().isEmpty() ? "(cluster)" : record.getUser();
+            String user = !record.getUser().isEmpty()
+                    ? record.getUser()
+                    : record.getAddress().isEmpty() ? "(cluster)" : "(anonymous)";
             table.row(
                     Times.local(time),
                     user,

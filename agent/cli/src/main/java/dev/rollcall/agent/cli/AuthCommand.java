@@ -145,7 +145,11 @@ final class AuthCommand {
             user(ROOT, ROOT);
             user(voter, addRole(Roles.ofVoters()));
             change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
-            lines.add("authentication is enabled; next: rollcall auth grant-service SERVICE");
+            lines.add(
+                    describeIfOperator() == null
+                            ? "authentication is enabled; next: rollcall auth grant-service SERVICE"
+                            : "authentication is enabled; while it was not, any client could copy the key of the authority or add a user: run"
+                                    + " 'rollcall certs rotate', and check 'rollcall auth list'");
             report(JsonObject.of("enabled", true));
         }
     }
@@ -180,6 +184,10 @@ final class AuthCommand {
             // One invalid name changes nothing.
             services.forEach(this::keysOf);
             services.forEach(service -> requireUser(userOf(service)));
+            refuseIf(
+                    owner != null && findUser(owner) == null && findUser(UserNames.HOST + owner) != null,
+                    owner + " is a host: write --for " + UserNames.HOST + owner
+                            + ", or choose another name for a user");
             List<JsonObject> grants = services.stream().map(this::grantService).toList();
             report(grants.size() == 1 ? grants.get(0) : JsonObject.of("grants", new JsonArray(grants)));
         }

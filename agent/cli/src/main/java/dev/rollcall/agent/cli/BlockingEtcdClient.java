@@ -243,6 +243,9 @@ final class BlockingEtcdClient implements AutoCloseable {
             text = TrustErrors.noAuthority().text();
         } else if (error.code() == GrpcStatus.UNIMPLEMENTED && error.text().contains("rollcallpb")) {
             text = "this store has no long-lived tokens: they need voters of Rollcall, not etcd";
+        } else if (EtcdError.TIMEOUT.matches(error) || error.code() == GrpcStatus.DEADLINE_EXCEEDED) {
+            text = error.text()
+                    + ": the cluster may have no quorum, see 'rollcall doctor'; a change can still take effect";
         } else if (isUntrusted(error.text())) {
             text = error.text() + "; give the server's CA with " + caOption;
         }

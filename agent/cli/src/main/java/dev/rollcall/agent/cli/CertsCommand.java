@@ -32,10 +32,13 @@ final class CertsCommand {
     static final class Ca extends RemoteCommand implements Runnable {
         @Override
         public void run() {
-            String pem = describe().getAuthoritiesList().stream()
-                    .filter(each -> !each.getRetired())
-                    .map(AuthorityRecord::getCertificate)
-                    .collect(Collectors.joining());
+            SavedIdentity saved = identity();
+            String pem = saved != null && !saved.isOperator()
+                    ? saved.identity().roster().getAuthorities()
+                    : describe().getAuthoritiesList().stream()
+                            .filter(each -> !each.getRetired())
+                            .map(AuthorityRecord::getCertificate)
+                            .collect(Collectors.joining());
             printResult(JsonObject.of("certificates", pem), pem.strip());
         }
     }

@@ -124,6 +124,7 @@ final class DoctorCommand extends RemoteCommand implements Callable<Integer> {
     }
 
     private List<CheckOutcome> examine() throws InterruptedException {
+        refreshLogin();
         AgentApi api = agentHttp();
         List<CheckOutcome> checks = checks(api);
         if (checks.stream().noneMatch(CheckOutcome::mayBeTransient)) {

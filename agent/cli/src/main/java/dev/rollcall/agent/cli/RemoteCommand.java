@@ -14,6 +14,7 @@ import dev.rollcall.storage.api.HolderKind;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -77,11 +78,13 @@ public abstract class RemoteCommand extends BaseCommand {
         return identity;
     }
 
-    /** Saves the current voters and authorities, if this command uses a login. */
-    final void refreshLogin() {
+    /** Saves and uses the current voters and authorities, if this command has a login. */
+    final synchronized void refreshLogin() {
         SavedIdentity saved = identity();
         if (saved != null && saved.identity().enrollment().getKind() == HolderKind.OPERATOR) {
             saved.refresh();
+            searched = false;
+            identity = Objects.requireNonNullElse(identity(), saved);
         }
     }
 
@@ -182,6 +185,15 @@ public abstract class RemoteCommand extends BaseCommand {
     final <T extends Message> T send(EtcdMethod method, Message request, Parser<T> parser) {
         try (BlockingEtcdClient calls = etcdClient()) {
             return calls.call(method, request, parser);
+        } catch (CommandException e) {
+            SavedIdentity saved = identity();
+            throw saved != null
+                            && !saved.isOperator()
+                            && String.valueOf(e.getMessage()).endsWith(EtcdError.PERMISSION_DENIED.text())
+                    ? new CommandException(
+                            e.getMessage()
+                                    + ": this host has only the rights of its invitation: run the command on a voter, or after 'rollcall login'")
+                    : e;
         }
     }
 

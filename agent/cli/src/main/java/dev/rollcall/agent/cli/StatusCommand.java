@@ -35,6 +35,7 @@ final class StatusCommand extends RemoteCommand implements Callable<Integer> {
                 "BUILD");
         JsonArray rows = new JsonArray();
         boolean healthy = true;
+        refreshLogin();
         AgentApi http = agentHttp();
         try (BlockingEtcdClient calls = etcdClient()) {
             Map<StoreEndpoint, Future<StatusResponse>> responses = new LinkedHashMap<>();

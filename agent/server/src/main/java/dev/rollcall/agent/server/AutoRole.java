@@ -98,6 +98,9 @@ final class AutoRole implements AgentRole {
     private @Nullable AgentOffer offered;
     private long verifiedNanos;
     private int checksWithoutAddress;
+    /** The member with the peer URLs of this agent that the log has named. */
+    private long rival;
+
     private volatile @Nullable VoterRole member;
     /** Why the current member has to stop; null if it may continue. */
     private volatile @Nullable String removed;
@@ -318,7 +321,23 @@ final class AutoRole implements AgentRole {
             DataDirectory.setAside(config.storage().dataDir()); // completes an interrupted call
             start(config.withBootstrap(config.cluster().bootstrap().joining(urls, initialCluster(texts))));
         } else {
+            warnIfTaken(texts);
             publish(new AgentOffer(config.identity().name(), texts, zone(), 0));
+        }
+    }
+
+    private void warnIfTaken(List<String> urls) {
+        for (Member row : members) {
+            if (!row.getName().equals(config.identity().name())
+                    && HttpUrl.same(row.getPeerURLsList(), urls)
+                    && row.getID() != rival) {
+                rival = row.getID();
+                log.warn(
+                        "this agent stays a client while the member {} has its peer URL {}: if both run on this host, give this one"
+                                + " a free port in --listen-peer-urls",
+                        row.getName(),
+                        String.join(",", urls));
+            }
         }
     }
 

@@ -64,6 +64,11 @@ final class AgentChecks {
         if (agent.refusals().contains(AgentReport.NEEDS_USER) && agent.unready() == null) {
             return new Finding(name + " shows its members to users only", AgentReport.NEEDS_USER.action());
         }
+        AgentReport.Unready unready = agent.unready();
+        if (unready != null && unready.reason().contains("this key is")) {
+            return new Finding(
+                    name + " is not ready: " + unready.reason(), "start it with the line of 'rollcall invite'");
+        }
         return new Finding(
                 name + " is not connected to a member of its cluster",
                 "start the voters, or correct its --join, --agent-user and --agent-password-file; its log says what it tried");

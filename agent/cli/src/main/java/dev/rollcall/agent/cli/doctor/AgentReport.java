@@ -32,7 +32,7 @@ record AgentReport(
     /** Among the {@link #refusals} of an agent that has refused the caller. */
     static final CheckOutcome.Finding NEEDS_USER = new CheckOutcome.Finding(
             "shows its services to users only, so they were not examined",
-            "give a valid --user or --token, or a --cert that names a user");
+            "run 'rollcall login' with a new invitation, or give a valid --user or --token, or a --cert that names a user");
 
     /** The causes of failures that need different advice. */
     enum Cause {

@@ -103,7 +103,8 @@ final class MemberChecks {
             findings.add(new Finding(count + margin(running - voters / 2), action));
         }
         if (voters % 2 == 0) {
-            String action = "add one with 'rollcall member add', or remove one with 'rollcall member remove'";
+            String action =
+                    "add one with 'rollcall invite --voter' or 'rollcall member add', or remove one with 'rollcall member remove'";
             findings.add(new Finding(voters + " voters tolerate no more failures than " + (voters - 1), action));
         }
         String others = learners == 0 ? "" : ", and " + learners + (learners == 1 ? " learner" : " learners");

@@ -173,7 +173,7 @@ public final class Permit {
                 ? "a client agent limits a certificate to the keys of its own user, so the caller may not"
                 : "neither the caller nor the user of this agent may";
         return "Permission denied: " + who + " read and write all keys of " + service
-                + ": send a token of its owner; 'rollcall auth grant-service " + service + "' grants them";
+                + ": send a token of its owner; 'rollcall auth grant-service " + service + " --for USER' grants them";
     }
 
     /**

@@ -211,7 +211,7 @@ final class VoterPlan {
                 || count(other -> !other.equals(learner) && other.isManagedLearner() && other.inContact()) > 0;
         if (next % 2 == 0 && !(missing > 1 && more)) {
             notes.add(learner.name() + " stays a learner, because " + next + " voters tolerate no more failures than "
-                    + voters.size() + ": start another agent with --role auto");
+                    + voters.size() + ": start another agent with --role auto or an invitation for a voter");
             return null;
         }
         String reason = "promoting " + learner.name() + " to voter " + next + " of " + settings.voters();

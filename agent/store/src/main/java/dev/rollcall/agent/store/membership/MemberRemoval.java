@@ -34,7 +34,7 @@ public final class MemberRemoval {
     static String removedText(long member) {
         return "member " + Long.toHexString(member)
                 + " was removed from its cluster and cannot start again: to rejoin, add it with member add and start it"
-                + " with an empty data directory and --initial-cluster-state existing";
+                + " with an empty data directory and --initial-cluster-state existing, or in a cluster of --init with the line of 'rollcall invite --voter'";
     }
 
     /**

@@ -212,8 +212,9 @@ final class SiteReader {
         Throwable failure = table().map(table -> table.status().storeError()).orElse(connection.cause());
         if (failure instanceof KeyValueException refused
                 && (refused.isDenied() || refused.code() == GrpcStatus.UNAUTHENTICATED)) {
-            return misconfigured("the site refuses the link (" + refused.getMessage()
-                    + "): give it a token or a user that may read " + InstanceRecord.INSTANCES);
+            return misconfigured(
+                    "the site refuses the link (" + refused.getMessage() + "): give it a token or a user that may read "
+                            + InstanceRecord.INSTANCES + ", or the line of 'rollcall invite --site'");
         }
         if (failure != null) {
             return unreadable(String.valueOf(failure.getMessage()).replace("rollcall: ", ""));
