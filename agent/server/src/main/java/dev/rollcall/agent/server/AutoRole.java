@@ -72,6 +72,9 @@ final class AutoRole implements AgentRole {
     /** An operator may have deleted the key. */
     private static final long VERIFY_OFFER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    private static final long NEW_POD_NANOS = TimeUnit.SECONDS.toNanos(45);
+
+    private final long startNanos = System.nanoTime();
     private final Vertx vertx;
     private final AgentConfig config;
     private final ReplacedAddresses addresses;
@@ -421,8 +424,21 @@ final class AutoRole implements AgentRole {
             String reason = failure == null
                     ? missingVote.reason(list, HttpUrl.sorted(peerUrls()))
                     : missingVote.isExpected() ? "cannot read the member list: " + failure.getMessage() : null;
+            if (reason == null && failure == null && isNewPodOf(list)) {
+                reason = "this pod does not vote yet";
+            }
             return reason == null ? Future.succeededFuture() : Future.failedFuture(reason);
         });
+    }
+
+    /** An installation is complete when its pods vote. One that is added waits in vain until the leader has its new {@code --voters}. */
+    private boolean isNewPodOf(List<Member> all) {
+        AgentConfig.Enrolled enrolled = config.enrolled();
+        return enrolled != null
+                && enrolled.kubernetes() != null
+                && System.nanoTime() - startNanos < NEW_POD_NANOS
+                && all.stream().filter(row -> !row.getIsLearner()).count()
+                        < config.cluster().voters().count();
     }
 
     @Override

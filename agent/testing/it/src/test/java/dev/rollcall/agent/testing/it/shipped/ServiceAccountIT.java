@@ -254,11 +254,8 @@ class ServiceAccountIT {
             voter.start();
         }
         voters.forEach(Pod::awaitReady);
-        // A new voter is ready before it votes.
-        Await.until("all vote", 180, () -> {
-            String members = curl(voters.get(0).ports.get(0), "/v3/cluster/member/list", "-d{}");
-            return members.split("clientURLs", -1).length > voters.size() && !members.contains("isLearner");
-        });
+        assertEquals(
+                voters.size(), voters.get(0).rollcall(0, "members").split(" voter ", -1).length - 1, "ready pods vote");
     }
 
     private Pod installOneVoter(String... options) throws Exception {

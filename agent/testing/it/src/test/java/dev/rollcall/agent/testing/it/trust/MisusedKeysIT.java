@@ -115,6 +115,7 @@ class MisusedKeysIT extends OnLan {
     }
 
     private static void write(LanHost host, JsonObject record, String agent, String lease) throws Exception {
+        record.remove("users");
         record.getJsonObject("agent").put("id", agent);
         host.run("etcdctl", "put", lease, "rollcall/instances/web/" + record.getString("id"), record.encode());
     }
