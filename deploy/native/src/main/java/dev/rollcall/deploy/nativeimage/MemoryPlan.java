@@ -9,7 +9,7 @@ import dev.rollcall.deploy.nativeimage.Invocation.Role;
  * @param minYoung the young generation at rest
  * @param maxYoung the young generation under load
  * @param direct the limit of direct buffers
- * @param frugal whether the C library returns freed memory at once. For SQLite that costs many system calls
+ * @param frugal whether the C library returns freed memory at once, and TLS has no pools. For SQLite that costs many system calls
  */
 record MemoryPlan(long minHeap, long maxHeap, long minYoung, long maxYoung, long direct, boolean frugal) {
     static final long MIB = 1 << 20;

@@ -97,6 +97,7 @@ public final class NativeMain {
             Libc.mallopt(Libc.M_MMAP_THRESHOLD, 128 << 10);
             Libc.mallopt(Libc.M_TRIM_THRESHOLD, 128 << 10);
         }
+        Substitutions.poolsHeapBuffers = !plan.frugal();
         HeapSizer.start(plan);
         // The program of a template expects the caller's limit.
         Libc.raiseOpenFiles(invocation.is("template") ? FILES_OF_TEMPLATE : Long.MAX_VALUE);

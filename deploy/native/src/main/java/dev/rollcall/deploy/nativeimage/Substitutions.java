@@ -3,12 +3,17 @@ package dev.rollcall.deploy.nativeimage;
 import com.oracle.svm.core.annotate.Alias;
 import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import javax.net.ssl.SSLEngine;
 
 /** Methods of libraries that the builder replaces. It fails if one of them no longer exists. */
 final class Substitutions {
+    /** Set before Netty is used. */
+    static boolean poolsHeapBuffers;
+
     private Substitutions() {}
 
     /** Netty calls methods that Java 8 lacks through method handles, which the executable would interpret. */
@@ -36,6 +41,30 @@ final class Substitutions {
         static ByteBuffer absolutePut(ByteBuffer to, int at, byte[] from, int offset, int length) {
             return to.put(at, from, offset, length);
         }
+    }
+
+    /** TLS uses heap buffers, whose pools take more than 1 MiB for one connection. */
+    @TargetClass(className = "io.netty.buffer.AdaptiveByteBufAllocator")
+    static final class NettyHeapBuffers {
+        @Alias
+        @SuppressWarnings("NullAway.Init")
+        private NettyPool heap;
+
+        private NettyHeapBuffers() {}
+
+        @Substitute
+        ByteBuf newHeapBuffer(int bytes, int maxBytes) {
+            return poolsHeapBuffers ? heap.allocate(bytes, maxBytes) : Unpooled.buffer(bytes, maxBytes);
+        }
+    }
+
+    /** The type of that pool. */
+    @TargetClass(className = "io.netty.buffer.AdaptivePoolingAllocator")
+    static final class NettyPool {
+        private NettyPool() {}
+
+        @Alias
+        native ByteBuf allocate(int bytes, int maxBytes);
     }
 
     /** Another such method handle. */
