@@ -53,7 +53,7 @@ record LoadedTls(
         CurrentKeyManager key = new CurrentKeyManager(() -> server);
         CertificateVerifier verifier = new CertificateVerifier(() -> trust, settings.verification());
 
-        List<String> suites = settings.protocols().cipherSuites();
+        List<String> suites = settings.protocols().preferred();
         SslContext context = SslContextBuilder.forServer(key)
                 .trustManager(verifier)
                 .clientAuth(
@@ -81,6 +81,6 @@ record LoadedTls(
 
     static void setProtocols(SSLOptions options, TlsSettings.Protocols protocols) {
         options.setEnabledSecureTransportProtocols(new LinkedHashSet<>(protocols.versions()));
-        protocols.cipherSuites().forEach(options::addEnabledCipherSuite);
+        protocols.preferred().forEach(options::addEnabledCipherSuite);
     }
 }

@@ -1,6 +1,11 @@
 package dev.rollcall.agent.transport.tls;
 
+import dev.rollcall.registry.platform.runtime.Platform;
+import java.security.GeneralSecurityException;
+import java.util.Comparator;
 import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +69,31 @@ public record TlsSettings(Files files, Verification verification, Protocols prot
         public Protocols {
             versions = List.copyOf(versions);
             cipherSuites = List.copyOf(cipherSuites);
+        }
+
+        /**
+         * Returns the suites in the order of preference; empty for those of the library. The native executable has no instructions for AES,
+         * and is several times faster with ChaCha20.
+         */
+        List<String> preferred() {
+            if (Platform.CURRENT.isJvm()) {
+                return cipherSuites;
+            }
+            return (cipherSuites.isEmpty() ? ofJdk() : cipherSuites)
+                    .stream()
+                            .sorted(Comparator.comparing(suite -> !suite.contains("CHACHA20")))
+                            .toList();
+        }
+
+        private static List<String> ofJdk() {
+            try {
+                SSLContext context = SSLContext.getInstance("TLS");
+                // The default context would load the authorities of the system.
+                context.init(null, new TrustManager[0], null);
+                return List.of(context.getDefaultSSLParameters().getCipherSuites());
+            } catch (GeneralSecurityException e) {
+                throw new IllegalStateException("every JDK has TLS", e);
+            }
         }
     }
 }
