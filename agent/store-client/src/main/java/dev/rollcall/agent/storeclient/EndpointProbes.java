@@ -22,7 +22,7 @@ final class EndpointProbes {
 
     /** Returns the time until an endpoint should be probed; at most 0 if that is due. */
     long msUntilDue(EndpointClient client) {
-        return client.msUntilSilent() + set.crowd().voterProbeDelayMs() + set.patienceMs(client);
+        return client.msUntilSilent() + set.crowd().voterProbeDelayMs() + client.roundTrip.patienceMs();
     }
 
     /** Does nothing while a probe of this endpoint is running. */
@@ -30,7 +30,7 @@ final class EndpointProbes {
         if (!probing.add(client)) {
             return;
         }
-        long patienceMs = set.patienceMs(client);
+        long patienceMs = client.roundTrip.patienceMs();
         SilenceTimer suspicion =
                 new SilenceTimer(client, set.crowd().voterSuspectMs() + patienceMs, () -> onSuspect.accept(client));
         client.probe(patienceMs).onComplete(alive -> {

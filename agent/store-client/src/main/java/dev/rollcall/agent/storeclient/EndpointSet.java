@@ -110,11 +110,6 @@ final class EndpointSet {
         return crowd;
     }
 
-    /** See {@link Crowd#patienceMs}. */
-    long patienceMs(EndpointClient client) {
-        return crowd.patienceMs(client.roundTrip.recentMs());
-    }
-
     synchronized int size() {
         return nodes.size();
     }

@@ -67,7 +67,7 @@ final class HedgedKeepAlive implements StreamCall {
     private final List<Lane> lanes = new ArrayList<>();
     private final Set<Renewal> pending = new LinkedHashSet<>();
     private final List<Runnable> writableHandlers = new ArrayList<>();
-    private long shortestTtlMs = FIRST_HEDGE_MS * PARTS_OF_TTL;
+    private long shortestTtlMs;
     private boolean ttlKnown;
     private EndpointClient preferred;
     /** Lanes opened since the last response. Each endpoint is tried once; then the stream ends with its last lane. */
@@ -81,8 +81,11 @@ final class HedgedKeepAlive implements StreamCall {
      * Creates a stream.
      *
      * @param sink receives the responses
+     * @param ttlSeconds the shortest of the leases that it will renew; 0 if that is unknown
      */
-    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, Opener opener, StreamSink sink) {
+    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, Opener opener, StreamSink sink, long ttlSeconds) {
+        this.ttlKnown = ttlSeconds > 0;
+        this.shortestTtlMs = ttlKnown ? TimeUnit.SECONDS.toMillis(ttlSeconds) : FIRST_HEDGE_MS * PARTS_OF_TTL;
         this.vertx = vertx;
         this.endpoints = endpoints;
         this.preferred = endpoints.current();
@@ -171,10 +174,10 @@ final class HedgedKeepAlive implements StreamCall {
     private long hedgeAfterMs() {
         long usualMs = Math.min(LONGEST_HEDGE_MS, shortestTtlMs / PARTS_OF_TTL);
         if (!ttlKnown) {
-            // A new connection has no round trip yet, and many agents open theirs at the same time.
-            return usualMs + endpoints.crowd().patienceMs(LONGEST_HEDGE_MS);
+
+            return usualMs + endpoints.crowd().firstRenewalDelayMs();
         }
-        return usualMs + Math.min(usualMs, endpoints.patienceMs(preferred));
+        return usualMs + Math.min(usualMs, preferred.roundTrip.patienceMs());
     }
 
     /** Time since the oldest pending renewal was last sent. */

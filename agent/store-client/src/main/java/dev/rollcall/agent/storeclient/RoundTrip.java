@@ -11,6 +11,8 @@ final class RoundTrip {
     /** An endpoint that is still slow after this time is probed again. */
     static final long VALID_MS = 15_000;
 
+    private static final long MAX_PATIENCE_MS = 4_000;
+
     private final LongSupplier nanoTime;
     private long durationMs;
     private long endedNanos;
@@ -22,6 +24,11 @@ final class RoundTrip {
     synchronized void ended(long askedNanos) {
         endedNanos = nanoTime.getAsLong();
         durationMs = TimeUnit.NANOSECONDS.toMillis(endedNanos - askedNanos);
+    }
+
+    /** Returns how much longer the silence of the endpoint is borne. Probes, hedges and new connections would make it slower still. */
+    long patienceMs() {
+        return Math.min(MAX_PATIENCE_MS, 3 * recentMs());
     }
 
     /** Returns 0 if there was no such request recently. */

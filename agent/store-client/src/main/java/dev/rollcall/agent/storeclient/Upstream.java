@@ -3,6 +3,7 @@ package dev.rollcall.agent.storeclient;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
@@ -10,6 +11,7 @@ import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
+import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -52,6 +54,9 @@ public final class Upstream implements Backend {
     private final Random random;
     private final long heapBytes;
     private final AtomicLong pendingBytes = new AtomicLong();
+    /** In seconds, of the leases that this process has asked for; 0 for none. */
+    private final AtomicLong shortestOwnTtl = new AtomicLong();
+
     private final ReceiveMemory memory;
     private final Set<StoreEndpoint> given;
     private final Map<StoreEndpoint, EndpointClient> clients = new ConcurrentHashMap<>();
@@ -284,6 +289,10 @@ public final class Upstream implements Backend {
     @Override
     public Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext context) {
         activate();
+        if (method == EtcdMethod.LEASE_GRANT && context.isInternal()) {
+            long ttl = Requests.parse(LeaseGrantRequest.parser(), request).getTTL();
+            shortestOwnTtl.updateAndGet(known -> known == 0 ? ttl : Math.min(known, ttl));
+        }
         long pending = pendingBytes.addAndGet(request.length);
         if (pending > heapBytes / 8 && pending > request.length && !context.isInternal()) {
             pendingBytes.addAndGet(-request.length);
@@ -298,7 +307,12 @@ public final class Upstream implements Backend {
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
         activate();
         if (method == EtcdMethod.LEASE_KEEP_ALIVE && set.size() > 1) {
-            return new HedgedKeepAlive(vertx, set, (round, lane) -> open(method, context, round, lane), sink);
+            return new HedgedKeepAlive(
+                    vertx,
+                    set,
+                    (round, lane) -> open(method, context, round, lane),
+                    sink,
+                    context.isInternal() ? shortestOwnTtl.get() : 0);
         }
         ClientStream stream = open(method, context, set.new Round(), sink);
         if (method == EtcdMethod.WATCH && context.isInternal()) {

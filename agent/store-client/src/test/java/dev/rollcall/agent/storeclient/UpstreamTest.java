@@ -504,7 +504,7 @@ class UpstreamTest {
     }
 
     @Test
-    void lateResponseToAProbeMakesManyAgentsPatient() {
+    void lateResponseToAProbeMakesAnAgentPatient() {
         FreezableProxy proxy = new FreezableProxy(server, ServerFixture.endpoint(server.serve(one)));
         ClientOptions rareProbes = new ClientOptions(20_000, 20_000, 1 << 20, 1_000, 20_000, 20_000, 20_000);
         EndpointClient client = new EndpointClient(server.vertx(), proxy.endpoint(), rareProbes);
@@ -517,10 +517,7 @@ class UpstreamTest {
             return probe;
         });
 
-        EndpointSet set = new EndpointSet(new Random(1));
-        assertEquals(0, set.patienceMs(client));
-        set.adaptTo(new Crowd(300));
-        assertTrue(set.patienceMs(client) > 2 * 300);
+        assertTrue(client.roundTrip.patienceMs() > 2 * 300);
     }
 
     @Test

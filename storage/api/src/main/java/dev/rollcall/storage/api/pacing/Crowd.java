@@ -68,14 +68,9 @@ public record Crowd(long agents) {
         return Math.max(5_000, Math.min(15_000, 3 * agents));
     }
 
-    /**
-     * Returns how much longer an agent bears the silence of a voter that was slow a moment ago. The probes, hedges and moves of many
-     * agents would make it slower still.
-     *
-     * @param roundTripMs of a recent request that needed no quorum
-     */
-    public long patienceMs(long roundTripMs) {
-        return isSmall() ? 0 : Math.min(4_000, 3 * roundTripMs);
+    /** Returns how much longer the first renewal of a lease with an unknown TTL may take, because many agents connect at once. */
+    public long firstRenewalDelayMs() {
+        return isSmall() ? 0 : 4_000;
     }
 
     /** Returns how much longer an agent waits for a response before it probes the voter, which the probes of many would slow down. */
