@@ -47,10 +47,13 @@ public final class EndpointClient implements Backend {
     /** In a second; half of what a member accepts. */
     private static final int MAX_CANCELLATIONS = 5_000;
 
+    /** Agents that start together queue for their first handshakes, and another attempt would add to that queue. */
+    private static final long HANDSHAKE_PATIENCE_MS = 2_000;
+
     final Vertx vertx;
     final ClientOptions options;
     final ReceiveMemory memory;
-    final RoundTrip roundTrip = new RoundTrip(System::nanoTime);
+    final RoundTrip roundTrip;
     private final StoreEndpoint endpoint;
     private final EndpointConnector connector;
     private final LongConsumer onAwait;
@@ -82,6 +85,8 @@ public final class EndpointClient implements Backend {
     EndpointClient(
             Vertx vertx, StoreEndpoint endpoint, ClientOptions options, ReceiveMemory memory, LongConsumer onAwait) {
         this.onAwait = onAwait;
+        this.roundTrip =
+                new RoundTrip(System::nanoTime, endpoint.tls() && options.forwarding() ? HANDSHAKE_PATIENCE_MS : 0);
         this.vertx = vertx;
         this.endpoint = endpoint;
         this.options = options;
@@ -246,7 +251,7 @@ public final class EndpointClient implements Backend {
         Promise<T> outcome = Promise.promise();
         RunningTimeTimer timer = RunningTimeTimer.start(
                 new VertxEventLoop(vertx),
-                options.connectTimeoutMs(),
+                options.connectTimeoutMs() + (endpoint.tls() ? roundTrip.patienceMs() : 0),
                 () -> outcome.tryFail(new UnsentException(connector.timeoutReason())));
         opened.onComplete(done -> {
             timer.cancel();

@@ -14,21 +14,25 @@ final class RoundTrip {
     private static final long MAX_PATIENCE_MS = 4_000;
 
     private final LongSupplier nanoTime;
+    private long firstPatienceMs;
     private long durationMs;
     private long endedNanos;
 
-    RoundTrip(LongSupplier nanoTime) {
+    /** @param firstPatienceMs applies until a request has ended */
+    RoundTrip(LongSupplier nanoTime, long firstPatienceMs) {
+        this.firstPatienceMs = firstPatienceMs;
         this.nanoTime = nanoTime;
     }
 
     synchronized void ended(long askedNanos) {
+        firstPatienceMs = 0;
         endedNanos = nanoTime.getAsLong();
         durationMs = TimeUnit.NANOSECONDS.toMillis(endedNanos - askedNanos);
     }
 
     /** Returns how much longer the silence of the endpoint is borne. Probes, hedges and new connections would make it slower still. */
-    long patienceMs() {
-        return Math.min(MAX_PATIENCE_MS, 3 * recentMs());
+    synchronized long patienceMs() {
+        return Math.min(MAX_PATIENCE_MS, firstPatienceMs + 3 * recentMs());
     }
 
     /** Returns 0 if there was no such request recently. */
