@@ -3,6 +3,8 @@ package dev.rollcall.agent.transport.tls;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -13,8 +15,14 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Date;
 import java.util.List;
+import java.util.Locale;
+import org.bouncycastle.asn1.ASN1UTCTime;
+import org.bouncycastle.asn1.BERTags;
 import org.bouncycastle.asn1.DEROctetString;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
@@ -26,6 +34,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.Time;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
@@ -190,10 +199,26 @@ public final class CertificateAuthority {
         return new JcaX509v3CertificateBuilder(
                 issuer,
                 new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE),
-                Date.from(validity.begin()),
-                Date.from(validity.end()),
+                time(validity.begin()),
+                time(validity.end()),
                 subject,
                 publicKey);
+    }
+
+    /** The constructor for a date loads the JDK's calendars, which takes a native host longer than its handshakes. Source: RFC 5280, 4.1.2.5. */
+    private static Time time(Instant instant) {
+        OffsetDateTime utc = instant.atOffset(ZoneOffset.UTC);
+        if (utc.getYear() < 1950 || utc.getYear() >= 2050) {
+            return new Time(Date.from(instant));
+        }
+        byte[] text = DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'", Locale.ROOT)
+                .format(utc)
+                .getBytes(StandardCharsets.US_ASCII);
+        ByteBuffer der = ByteBuffer.allocate(2 + text.length)
+                .put((byte) BERTags.UTC_TIME)
+                .put((byte) text.length)
+                .put(text);
+        return new Time(ASN1UTCTime.getInstance(der.array()));
     }
 
     static KeyPair keyPair() {
