@@ -274,6 +274,9 @@ public final class Agent {
                 DataDirectory.check(config.storage().dataDir()); // before this agent joins a cluster
             }
             Vertx vertx = createVertx();
+            PauseLimit.ofThisProcess().setStarting(true);
+            vertx.setTimer(
+                    START_TIMEOUT_S * 1_000, id -> PauseLimit.ofThisProcess().setStarting(false));
             AgentConfig complete = ClusterDiscovery.complete(vertx, Joining.complete(vertx, config));
             Agent agent = FirstStart.await(complete.member()) instanceof FirstStart.Join join
                     ? new Agent(vertx, complete.joining(join.endpoints()), join.voteMissing())
@@ -459,6 +462,7 @@ public final class Agent {
                 return;
             }
             recovery.done();
+            PauseLimit.ofThisProcess().setStarting(false);
             vertx.cancelTimer(progressTimer);
             String limits = learner ? " as a learner: status and serializable reads only" : "";
             log.info("ready to serve client requests{}", limits);

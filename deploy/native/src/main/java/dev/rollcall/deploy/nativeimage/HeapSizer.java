@@ -66,7 +66,7 @@ final class HeapSizer {
             // On a machine that is short of processors, a process that loads its data allocates as slowly as one at
             // rest.
             boolean loading = HeapPool.ofThisProcess().usedBytes() - held > Math.max(MIN_GROWTH_BYTES, held / 16);
-            if (!collected && !loading && waitedMs < QUIET_MS + LATE_MS) {
+            if (!collected && !loading && !PauseLimit.ofThisProcess().isStarting() && waitedMs < QUIET_MS + LATE_MS) {
                 shrink();
             } else if (collected && (waitedMs < BUSY_MS || (loading && youngBytes < START_YOUNG_BYTES))) {
                 youngBytes = Math.min(2 * youngBytes, plan.maxYoung());

@@ -27,6 +27,7 @@ public final class PauseLimit {
     private final HeapPool pool;
     private volatile LongSupplier connections = () -> 0;
     private volatile long limitMs = MAX_MS;
+    private volatile boolean starting;
 
     PauseLimit(HeapPool pool) {
         this.pool = pool;
@@ -49,6 +50,15 @@ public final class PauseLimit {
     /** Called when the agent is no longer a member. */
     public void clearElectionTimeout() {
         limitMs = MAX_MS;
+    }
+
+    /** An agent that waits for its first lists is not at rest: the heap would have to grow again. */
+    public void setStarting(boolean now) {
+        starting = now;
+    }
+
+    public boolean isStarting() {
+        return starting;
     }
 
     public long limitMs() {
