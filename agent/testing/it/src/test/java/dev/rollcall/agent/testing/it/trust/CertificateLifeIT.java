@@ -198,7 +198,9 @@ class CertificateLifeIT extends OnLan {
         n1.restart().awaitReady();
         String invitation = n1.invite("--voter", "--uses", "2");
         voters.subList(1, 3).forEach(voter -> voter.start("--join", invitation));
-        n1.await("has three voters", () -> n1.voters().size() == 3);
+        for (LanHost voter : List.of(voters.get(2), voters.get(1))) {
+            voter.await("votes again", () -> n1.voters().contains(voter.name()));
+        }
         kept.await("reads again", () -> !kept.readStore().isEmpty());
         assertEquals(new JsonArray().add("web"), n1.identities().get("kept").getJsonArray("rights"));
         for (String user : tokens.keySet()) {

@@ -248,14 +248,15 @@ public final class LanHost {
     }
 
     /** Connects to the peer port of a voter, and waits until that has refused the certificate with this name. */
-    public void awaitRefusalAsPeer(LanHost voter, String commonName, String... keyOptions)
-            throws IOException, InterruptedException {
-        status("https://" + voter.address + ":2380", keyOptions);
+    public void awaitRefusalAsPeer(LanHost voter, String commonName, String... keyOptions) {
         String refusal =
                 "rejected connection on peer endpoint from %s:\\d+: the key of CN=%s\\b.* is not that of a voter";
         Pattern line = Pattern.compile(refusal.formatted(address, commonName));
-        voter.await(
-                "refuses " + commonName, () -> line.matcher(voter.agent.log()).find());
+        // A revoked key counts there until the next renewal of that voter.
+        voter.await("refuses " + commonName, () -> {
+            status("https://" + voter.address + ":2380", keyOptions);
+            return line.matcher(voter.agent.log()).find();
+        });
     }
 
     /** Makes a gRPC call with curl, and returns the headers and the body of its response. */
