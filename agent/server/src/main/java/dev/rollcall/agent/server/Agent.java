@@ -373,7 +373,7 @@ public final class Agent {
                 ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
-        Backend guarded = HostCalls.of(config, discovery.guard(role.backend()));
+        Backend guarded = HostCalls.of(config, discovery.guard(role.forCallers()));
         gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, services -> {
             discovery.addServices(services);
             strangers(created).guard(services);

@@ -1,9 +1,12 @@
 package dev.rollcall.agent.server;
 
 import dev.rollcall.agent.adapters.http.operator.BackendHealth;
+import dev.rollcall.agent.discovery.access.UnaryInterceptor;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.storeclient.AuthenticatedBackend;
 import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
 import java.util.Map;
@@ -14,6 +17,16 @@ import org.jspecify.annotations.Nullable;
 public interface AgentRole extends BackendHealth.Role {
     /** Executes the etcd calls of clients. */
     Backend backend();
+
+    /** Like {@link #backend}. A key is proven on its own connection alone, so an agent without a vote sends its holder to the next address. */
+    default Backend forCallers() {
+        return new UnaryInterceptor(
+                backend(),
+                (method, request, context) ->
+                        (method == EtcdMethod.ENROLL || method == EtcdMethod.RENEW) && !holdsStore()
+                                ? Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception())
+                                : backend().unary(method, request, context));
+    }
 
     /** Executes the calls of this agent. They share no connection with those of clients. */
     default Backend ownBackend() {

@@ -44,6 +44,9 @@ public final class Joining {
     /** A pod must start during an outage too. After this time, {@link Renewals} enrolls it. */
     private static final long POD_WAIT_MS = 4_000;
 
+    /** A voter with a further invitation may belong to a store that a restore has replaced. But all voters may be starting, too. */
+    private static final long MEMBER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final AgentConfig config;
     private final AgentConfig.Enrolled enrolled;
     private final OwnIdentity identity;
@@ -143,8 +146,7 @@ public final class Joining {
             throw new StartException("the invitation is of another cluster than the identity in " + identity.directory()
                     + ": to leave that cluster, delete " + data + " or use another --data-dir");
         }
-        if (identity.isEnrolled() && !hasLostEnrollment(invitation)) {
-            changeRights();
+        if (identity.isEnrolled() && keepsEnrollment(invitation)) {
             return;
         }
         // The member in it was removed, or belongs to a store that a restore has replaced.
@@ -174,27 +176,39 @@ public final class Joining {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(backoff.nextDelayMs()));
     }
 
-    private boolean hasLostEnrollment(InvitationText invitation) throws IOException {
-        try {
-            TrustClient client = TrustClient.of(vertx, invitation, enrolled.further(), identity.key());
-            identity.apply(await(
-                    client.renew(identity.renewal().addAllHosts(hosts(config)).build())));
-            return false;
-        } catch (EtcdException e) {
-            return TrustErrors.isRevoked(e) || TrustErrors.isUnknownKey(e);
-        }
-    }
-
-    /** A host that has an identity starts with it, whatever is wrong with a further invitation. */
-    private void changeRights() throws IOException {
-        try {
-            if (enrolled.invitation() != null) {
-                use(await(enroll(vertx, config, enrolled)));
+    /**
+     * Gives an enrolled key the rights of a further invitation. Returns false if the cluster has lost or revoked the key. Otherwise the host
+     * starts with its identity, whatever is wrong with the invitation.
+     */
+    private boolean keepsEnrollment(InvitationText invitation) throws IOException {
+        TrustClient client = TrustClient.of(vertx, invitation, enrolled.further(), identity.key());
+        long startNanos = System.nanoTime();
+        while (true) {
+            try {
+                identity.apply(await(client.renew(
+                        identity.renewal().addAllHosts(hosts(config)).build())));
+                // Only a key that is known to count may use it. Any other would be enrolled beside the files of its
+                // former member.
+                if (enrolled.invitation() != null) {
+                    use(await(enroll(vertx, config, enrolled)));
+                }
+                return true;
+            } catch (EtcdException e) {
+                if (TrustErrors.isRevoked(e) || TrustErrors.isUnknownKey(e)) {
+                    return false;
+                }
+                if (enrolled.invitation() == null) {
+                    return true;
+                }
+                boolean hasMember = DataDirectory.isUsed(config.storage().dataDir());
+                if (TrustErrors.isRefusal(e) || !hasMember || System.nanoTime() - startNanos > MEMBER_WAIT_NANOS) {
+                    log.warn(
+                            "this host keeps the rights of its earlier invitation, because the new one has failed: {}",
+                            reason(e));
+                    return true;
+                }
+                pause(reason(e));
             }
-        } catch (EtcdException e) {
-            log.warn(
-                    "this host keeps the rights of its earlier invitation, because the new one has failed: {}",
-                    reason(e));
         }
     }
 
