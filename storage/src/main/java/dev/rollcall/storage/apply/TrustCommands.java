@@ -17,6 +17,7 @@ import dev.rollcall.storage.api.RevokeRequest;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.RotateCommand;
 import dev.rollcall.storage.api.TrustErrors;
+import dev.rollcall.storage.api.TrustRules;
 import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.auth.AuthRows;
 import dev.rollcall.storage.auth.AuthTable;
@@ -47,9 +48,6 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
 
     /** The oldest is dropped. Its key stays without rights, but a restore can bring it back. */
     private static final int REVOCATIONS_MAX = 10_000;
-
-    /** A certificate chain has one more element, and the JDK accepts ten. */
-    private static final int AUTHORITIES_MAX = 8;
 
     /** For so long, a refusal can say that an invitation has expired or is used. */
     private static final long INVITATION_KEPT_MS = 7 * 24 * 3_600_000L;
@@ -108,7 +106,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
         boolean full = trust().invitations().size() >= INVITATIONS_MAX;
         List<AuthRow> rows = new ArrayList<>();
         for (Invitation old : trust().invitations().values()) {
-            if ((full && !isOpen(old, nowMs)) || old.getExpiresMs() + INVITATION_KEPT_MS < nowMs) {
+            if ((full && !TrustRules.isOpen(old, nowMs)) || old.getExpiresMs() + INVITATION_KEPT_MS < nowMs) {
                 rows.add(AuthRows.deletion(AuthRow.Kind.INVITATION, old.getId()));
             }
         }
@@ -123,10 +121,6 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
                 invitation.getId(),
                 describe(invitation.getKind(), invitation.getName(), invitation.getRolesList()) + ", uses "
                         + invitation.getUses());
-    }
-
-    private static boolean isOpen(Invitation invitation, long nowMs) {
-        return invitation.getUsed() < invitation.getUses() && invitation.getExpiresMs() > nowMs;
     }
 
     private static String describe(HolderKind kind, String name, List<String> roles) {
@@ -269,8 +263,9 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
             end(rows, List.of(ended));
             author.record("key.revoke", ended.getUsers(0), "");
             trust().invitations().values().stream()
-                    .filter(each ->
-                            each.getCreator().equals(ended.getFingerprint()) && givesRoot(each) && isOpen(each, nowMs))
+                    .filter(each -> each.getCreator().equals(ended.getFingerprint())
+                            && givesRoot(each)
+                            && TrustRules.isOpen(each, nowMs))
                     .forEach(each -> withdraw(each.getId(), "with the key of " + ended.getUsers(0), author));
         } else if (trust().invitations().containsKey(request.getInvitation())) {
             withdraw(request.getInvitation(), "", author);
@@ -322,7 +317,7 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
             }
             rows.add(AuthRows.of(current.toBuilder().clearKey().build()));
             rows.add(AuthRows.of(command.getNext()));
-            if (trust().authorities().size() >= AUTHORITIES_MAX) {
+            if (trust().authorities().size() >= TrustRules.KEPT_AUTHORITIES) {
                 rows.add(AuthRows.deletion(
                         AuthRows.of(trust().authorities().firstEntry().getValue())));
             }

@@ -11,6 +11,7 @@ import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.Invitation;
 import dev.rollcall.storage.api.TrustErrors;
+import dev.rollcall.storage.api.TrustRules;
 import dev.rollcall.storage.api.User;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -55,7 +56,7 @@ final class AuthListCommand extends RootCommand implements Runnable {
         Table table = new Table("INVITATION", "KIND", "NAME", "RIGHTS", "USES LEFT", "EXPIRES");
         List<JsonObject> open = new ArrayList<>();
         for (Invitation each : cluster.getInvitationsList()) {
-            if (IdentityRows.isOpen(each, cluster.getNowMs())) {
+            if (TrustRules.isOpen(each, cluster.getNowMs())) {
                 String kind = each.getEphemeral() ? "ephemeral" : IdentityRows.kind(each.getKind());
                 String rights = String.join(",", IdentityRows.rights(each.getRolesList()));
                 table.row(

@@ -68,8 +68,4 @@ final class IdentityRows {
     static boolean isHost(Enrollment holder) {
         return holder.getKind() == HolderKind.HOST || holder.getKind() == HolderKind.VOTER;
     }
-
-    static boolean isOpen(Invitation invitation, long nowMs) {
-        return invitation.getUsed() < invitation.getUses() && invitation.getExpiresMs() > nowMs;
-    }
 }

@@ -11,6 +11,7 @@ import dev.rollcall.storage.api.MemberRemoveRequest;
 import dev.rollcall.storage.api.MemberRemoveResponse;
 import dev.rollcall.storage.api.RevokeRequest;
 import dev.rollcall.storage.api.RevokeResponse;
+import dev.rollcall.storage.api.TrustRules;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +119,7 @@ final class RevokeCommand extends RemoteCommand implements Runnable {
         lines.addAll(found.advice());
         cluster.getInvitationsList().stream()
                 .filter(each ->
-                        each.getId().equals(holder.getInvitation()) && IdentityRows.isOpen(each, cluster.getNowMs()))
+                        each.getId().equals(holder.getInvitation()) && TrustRules.isOpen(each, cluster.getNowMs()))
                 .forEach(open ->
                         lines.add("its invitation still admits hosts: run 'rollcall revoke " + open.getId() + "'"));
         printResult(

@@ -3,6 +3,7 @@ package dev.rollcall.agent.cli.doctor;
 import dev.rollcall.agent.cli.doctor.CheckOutcome.Finding;
 import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.Enrollment;
+import dev.rollcall.storage.api.TrustRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -11,9 +12,6 @@ import java.util.concurrent.TimeUnit;
 public final class IdentityChecks {
     /** Two processes with one key notice each other within this time, also among thousands of agents. */
     private static final long COPY_MS = TimeUnit.MINUTES.toMillis(3);
-
-    /** The chain of a voter leads back through this many authorities. */
-    private static final int KEPT_AUTHORITIES = 8;
 
     private static final int NAMED = 20;
 
@@ -63,7 +61,7 @@ public final class IdentityChecks {
     public static List<String> lockedOutByNextRotation(DescribeResponse cluster) {
         int next = cluster.getAuthorities(cluster.getAuthoritiesCount() - 1).getNumber() + 1;
         return cluster.getEnrollmentsList().stream()
-                .filter(each -> each.getHolding().getAuthority() <= next - KEPT_AUTHORITIES)
+                .filter(each -> each.getHolding().getAuthority() <= next - TrustRules.KEPT_AUTHORITIES)
                 .map(Enrollment::getName)
                 .sorted()
                 .toList();

@@ -69,6 +69,18 @@ class CertificateLifeIT extends OnLan {
     }
 
     @Test
+    void rotatesAnyNumberOfTimes() throws Exception {
+        LanHost n1 = lan.host("n1").start("--init").awaitReady();
+        for (int rotation = 0; rotation < 8; rotation++) {
+            n1.rollcall("certs", "rotate");
+        }
+
+        LanHost app = lan.sidecar("app", n1, "web");
+
+        n1.await("lists the new host", () -> n1.addresses("web").equals(Set.of(app.address())));
+    }
+
+    @Test
     void startsAfterAYear() throws Exception {
         List<LanHost> all = new ArrayList<>(lan.threeVoters());
         LanHost n1 = all.get(0);
@@ -197,8 +209,13 @@ class CertificateLifeIT extends OnLan {
         assertHas("of the replaced store are kept", n1.rollcall("snapshot", "restore", "saved.db", "--replace"));
         n1.restart().awaitReady();
         String invitation = n1.invite("--voter", "--uses", "2");
-        voters.subList(1, 3).forEach(voter -> voter.start("--join", invitation));
-        for (LanHost voter : List.of(voters.get(2), voters.get(1))) {
+        n1.stop();
+        voters.get(2).start("--join", invitation).awaitLog("joining: will retry");
+        n1.restart().awaitReady();
+        // n2 also knows the address of n3, which has no vote for now.
+        voters.get(2).await("serves", () -> !voters.get(2).readStore().isEmpty());
+        voters.get(1).start("--join", invitation);
+        for (LanHost voter : voters) {
             voter.await("votes again", () -> n1.voters().contains(voter.name()));
         }
         kept.await("reads again", () -> !kept.readStore().isEmpty());
