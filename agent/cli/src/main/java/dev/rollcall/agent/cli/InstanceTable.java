@@ -62,7 +62,7 @@ final class InstanceTable {
             notes(instance).forEach(note -> notes.append("\n" + PlainText.escape(instance.text("id") + ": " + note)));
         }
         table.omitEmpty("SERVICE", "EXTERNAL", "IMPORTED FROM", "REGISTERED ID", "SHARE", "PORTS", "SITE", "META");
-        DoubtNotes.explain(instances.stream().map(instance -> instance.text("unconfirmed")))
+        UnconfirmedNotes.explain(instances.stream().map(instance -> instance.text("unconfirmed")))
                 .forEach(line -> notes.append("\n" + line));
         return table.omitEmpty("UNCONFIRMED", "REACHABLE").text() + notes;
     }

@@ -64,7 +64,10 @@ final class ServiceOptions {
                     + " 'exec:PROGRAM ARGS' or ttl:30s; can be repeated (default: TCP on the port)")
     private List<String> checks = new ArrayList<>();
 
-    @Option(names = "--check-interval", paramLabel = "TIME", description = "time between checks (default: 2s)")
+    @Option(
+            names = "--check-interval",
+            paramLabel = "TIME",
+            description = "time between checks (default: 1s for HTTP and gRPC, else 2s)")
     private @Nullable Duration interval;
 
     @Option(

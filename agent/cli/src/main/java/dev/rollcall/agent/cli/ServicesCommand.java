@@ -53,7 +53,8 @@ final class ServicesCommand extends RemoteCommand implements Runnable {
         }
         table.omitEmpty("KEPT", "SPLIT", "FAILED OVER TO", "UNCONFIRMED", "UNREACHABLE")
                 .print(out());
-        DoubtNotes.explain(services.stream().flatMap(service -> service.object("unconfirmed").fieldNames().stream()))
+        UnconfirmedNotes.explain(
+                        services.stream().flatMap(service -> service.object("unconfirmed").fieldNames().stream()))
                 .forEach(out()::println);
         services.stream().filter(service -> service.has("suspects")).forEach(this::explain);
         out().flush();

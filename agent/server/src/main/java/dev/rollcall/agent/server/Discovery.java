@@ -327,7 +327,7 @@ public final class Discovery {
                 settings.protection(),
                 new VertxEventLoop(vertx),
                 lookups,
-                loop -> new Probes(loop, HostResolver.ofSuspects(vertx)::resolve));
+                loop -> new Probes(loop, HostLookup.ofAll(HostResolver.ofSuspects(vertx)::resolveAll)));
         return Registry.create(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts), self, table, options);
     }
 
@@ -417,6 +417,9 @@ public final class Discovery {
     }
 
     public void start() {
+        if (protection) {
+            history.restoreLosses(registry.table().all(), registry.table().suspects());
+        }
         registry.start();
         if (savedLists != null) {
             savedLists.start();
@@ -424,9 +427,6 @@ public final class Discovery {
         registry.table().status().ready().onSuccess(ready -> gate.learnOwnAccess());
         history.start();
         operations.start(registry.table().status());
-        if (protection) {
-            history.restoreLosses(registry.table().all(), registry.table().suspects());
-        }
     }
 
     Future<ReloadResult> reconfigure(ServiceSource.Configured next) {

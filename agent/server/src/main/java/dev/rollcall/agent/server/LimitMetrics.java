@@ -21,7 +21,7 @@ import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.TableReview;
 import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.registry.core.table.Targets;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.storage.sqlite.SnapshotCounts;
 import java.util.Locale;
@@ -123,13 +123,13 @@ record LimitMetrics(Metrics metrics) {
         metrics.series(
                         "rollcall_unconfirmed_instances",
                         "reason",
-                        () -> Stream.of(Doubt.Reason.values())
-                                .filter(reason -> reason != Doubt.Reason.NONE)
-                                .collect(Collectors.toMap(Doubt.Reason::text, reason ->
-                                        (double) review.doubts().unconfirmed(reason))))
+                        () -> Stream.of(Evidence.Reason.values())
+                                .filter(reason -> reason != Evidence.Reason.NONE)
+                                .collect(Collectors.toMap(Evidence.Reason::text, reason ->
+                                        (double) review.report().unconfirmed(reason))))
                 .help("Suspects, and instances of services in use whose records the store cannot confirm.");
         metrics.gauge("rollcall_unreachable_instances", () ->
-                        (double) review.doubts().unreachable())
+                        (double) review.report().unreachable())
                 .help("Unconfirmed instances whose last probe by this agent has failed.");
         metrics.gauge("rollcall_kept_instances", () -> (double) all.snapshot().keptInstances())
                 .help("Failing instances that get traffic under a rule of 'rollcall protect'.");

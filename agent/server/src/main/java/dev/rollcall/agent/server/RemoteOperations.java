@@ -137,8 +137,12 @@ final class RemoteOperations {
         String agent = config.identity().agentId();
         InstanceRequests requests =
                 new InstanceRequests(loop, reader, agent, services.instances(), services.modes(), table.barrier());
-        this.heartbeats =
-                new HeartbeatInstances(loop, stores.heartbeats(), reader, table.barrier(), RemoteOperations::probes);
+        this.heartbeats = new HeartbeatInstances(
+                loop,
+                stores.heartbeats(),
+                reader,
+                table.barrier(),
+                table.review().prober());
         var local = new Registrar.Local(
                 services.instances(),
                 services.registrar(),
@@ -180,7 +184,7 @@ final class RemoteOperations {
                 .help("Ports of Eureka's clients that this agent has reached, and keeps probing.");
         metrics.counter("rollcall_heartbeat_ports_closed_total", heartbeats::closedPorts)
                 .help(
-                        "Instances of Eureka's clients that this agent has taken out of traffic because their port had closed.");
+                        "Instances of Eureka's clients that this agent has taken out of traffic because their process had ended.");
         metrics.gauge("rollcall_imports_abandoned", imports::count)
                 .help("Sources of imported instances whose sync is gone; 0 unless this agent records the history.");
     }

@@ -32,6 +32,11 @@ public sealed interface CheckAction {
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
+
+        /** Whether the process itself has to respond. */
+        public boolean isRequest() {
+            return this == HTTP || this == GRPC;
+        }
     }
 
     Type type();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param initialStatus status before the first result: starting, passing, warning or critical
  * @param deregisterAfter how long the check may be critical or starting before the instance is deregistered; null for
  *     ever
- * @param refusedIsCritical whether one refused connection counts as {@code fall} failures
+ * @param refusedIsCritical whether one refused connection counts as {@code fall} failures, and a timeout is confirmed at once
  * @param warnAfter consecutive failures that change the status from passing to warning; 0 for none
  * @param tag the tag that the instance has while this check passes; empty for a check that decides the status instead
  */
@@ -38,6 +38,10 @@ public record CheckDefinition(
         int warnAfter,
         String tag) {
     static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(2);
+
+    /** Only a request can find a process that hangs, whose callers wait until their deadlines. */
+    static final Duration DEFAULT_REQUEST_INTERVAL = Duration.ofSeconds(1);
+
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(1);
     /** Commands take longer to start than a connection. */
     static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(10);
@@ -139,7 +143,7 @@ public record CheckDefinition(
         private String name = "";
         private String notes = "";
         private String tag = "";
-        private Duration interval = DEFAULT_INTERVAL;
+        private Duration interval;
         private Duration timeout;
         private int rise = DEFAULT_RISE;
         private int fall = DEFAULT_FALL;
@@ -150,6 +154,7 @@ public record CheckDefinition(
 
         private Builder(CheckAction action) {
             this.action = action;
+            this.interval = action.type().isRequest() ? DEFAULT_REQUEST_INTERVAL : DEFAULT_INTERVAL;
             this.timeout = action.type() == CheckAction.Type.COMMAND ? DEFAULT_COMMAND_TIMEOUT : DEFAULT_TIMEOUT;
         }
 

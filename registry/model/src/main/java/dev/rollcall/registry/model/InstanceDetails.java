@@ -12,8 +12,6 @@ import java.util.List;
  * @param agentAddress host name or IP address of the agent that wrote the record; empty if it is unknown
  * @param override what operators have set; status, weight and tags of the instance include it
  * @param node the metadata and the checks of its host, as {@link NodeState#encode} returns them; the status includes these checks
- * @param doubt what the agent that holds the instance thinks of its record
- * @param failure whether a critical instance may still serve
  */
 public record InstanceDetails(
         String reason,
@@ -24,8 +22,7 @@ public record InstanceDetails(
         InstanceOverride override,
         InstanceOrigin origin,
         String node,
-        Doubt doubt,
-        Failure failure) {
+        Liveness liveness) {
     public static final InstanceDetails NONE = new InstanceDetails(
             "",
             List.of(),
@@ -43,7 +40,7 @@ public record InstanceDetails(
         }
     }
 
-    /** Creates the details of a confirmed record. */
+    /** Creates the details of a record that tells nothing of its process. */
     public InstanceDetails(
             String reason,
             List<CheckSummary> checks,
@@ -53,7 +50,7 @@ public record InstanceDetails(
             InstanceOverride override,
             InstanceOrigin origin,
             String node) {
-        this(reason, checks, attributes, agentAddress, users, override, origin, node, Doubt.NONE, Failure.NONE);
+        this(reason, checks, attributes, agentAddress, users, override, origin, node, Liveness.NONE);
     }
 
     public boolean external() {
@@ -64,44 +61,39 @@ public record InstanceDetails(
         return origin == InstanceOrigin.IMPORTED;
     }
 
-    public InstanceDetails withDoubt(Doubt newDoubt) {
+    public InstanceDetails withLiveness(Liveness newLiveness) {
         return new InstanceDetails(
-                reason, checks, attributes, agentAddress, users, override, origin, node, newDoubt, failure);
-    }
-
-    public InstanceDetails withFailure(Failure newFailure) {
-        return new InstanceDetails(
-                reason, checks, attributes, agentAddress, users, override, origin, node, doubt, newFailure);
+                reason, checks, attributes, agentAddress, users, override, origin, node, newLiveness);
     }
 
     public InstanceDetails withOrigin(InstanceOrigin newOrigin) {
         return new InstanceDetails(
-                reason, checks, attributes, agentAddress, users, override, newOrigin, node, doubt, failure);
+                reason, checks, attributes, agentAddress, users, override, newOrigin, node, liveness);
     }
 
     public InstanceDetails withChecks(List<CheckSummary> newChecks) {
         return new InstanceDetails(
-                reason, newChecks, attributes, agentAddress, users, override, origin, node, doubt, failure);
+                reason, newChecks, attributes, agentAddress, users, override, origin, node, liveness);
     }
 
     public InstanceDetails withAttributes(ServiceAttributes newAttributes) {
         return new InstanceDetails(
-                reason, checks, newAttributes, agentAddress, users, override, origin, node, doubt, failure);
+                reason, checks, newAttributes, agentAddress, users, override, origin, node, liveness);
     }
 
     public InstanceDetails withUsers(InstanceUsers newUsers) {
         return new InstanceDetails(
-                reason, checks, attributes, agentAddress, newUsers, override, origin, node, doubt, failure);
+                reason, checks, attributes, agentAddress, newUsers, override, origin, node, liveness);
     }
 
     public InstanceDetails withOverride(InstanceOverride newOverride) {
         return new InstanceDetails(
-                reason, checks, attributes, agentAddress, users, newOverride, origin, node, doubt, failure);
+                reason, checks, attributes, agentAddress, users, newOverride, origin, node, liveness);
     }
 
     /** Returns the details with another reason. */
     public InstanceDetails withReason(String newReason) {
         return new InstanceDetails(
-                newReason, checks, attributes, agentAddress, users, override, origin, node, doubt, failure);
+                newReason, checks, attributes, agentAddress, users, override, origin, node, liveness);
     }
 }

@@ -57,8 +57,15 @@ public final class InstanceRecord {
         if (details.external()) {
             record.put("external", true);
         }
-        if (details.failure() != Failure.NONE) {
+        Liveness liveness = details.liveness();
+        if (liveness.speaks() != PortProtocol.NONE) {
+            record.put("speaks", liveness.speaks().text());
+        }
+        if (liveness.portOpen()) {
             record.put("portOpen", true);
+        }
+        if (liveness.handedOver()) {
+            record.put("handover", true);
         }
         if (details.imported()) {
             record.put("imported", true);
@@ -70,12 +77,7 @@ public final class InstanceRecord {
         return AttributesJson.store(details.attributes(), consul.isEmpty() ? record : record.put("consul", consul));
     }
 
-    /** Marks an encoded record as left by an agent that stops with a handover. */
-    public static JsonObject handedOver(JsonObject record) {
-        return record.put("handover", true);
-    }
-
-    /** Whether a stored record has that mark. No text in the record matches, because its quotes are escaped. */
+    /** Tells {@link Liveness#handedOver} without decoding a record. No text in the record matches, because its quotes are escaped. */
     public static boolean isHandedOver(String record) {
         return record.contains("\"handover\":true");
     }

@@ -8,7 +8,7 @@ public enum Rank {
     USABLE,
     /** Would be usable, but the split gives its part 0 %. */
     WITHDRAWN,
-    /** A copy from a site whose link is lost, until a probe shows that its instances have survived. */
+    /** Only a probe could show that it has survived: a copy from a lost link before its probe, or behind a proxy that accepts everything. */
     UNPROVEN,
     SILENT,
     REFUSED,
@@ -16,14 +16,16 @@ public enum Rank {
     NONE;
 
     public static Rank of(ServiceInstance instance, Split split) {
-        Doubt doubt = instance.details().doubt();
+        Evidence evidence = instance.evidence();
         if (!instance.isEndpoint()) {
             return NONE;
         }
-        if (doubt.reach().hasFailed()) {
-            return doubt.reach() == Doubt.Reach.SILENT ? SILENT : REFUSED;
+        if (evidence.finding().hasFailed()) {
+            return evidence.finding() == Evidence.Finding.SILENT ? SILENT : REFUSED;
         }
-        if (doubt.reason() == Doubt.Reason.LINK_LOST && doubt.reach() == Doubt.Reach.UNKNOWN) {
+        boolean unprobed =
+                evidence.reason() == Evidence.Reason.LINK_LOST && evidence.finding() == Evidence.Finding.UNKNOWN;
+        if (unprobed || (evidence.reason().needsProof() && evidence.finding() == Evidence.Finding.INTERCEPTED)) {
             return UNPROVEN;
         }
         return split.isEmpty() || split.percentOf(split.partOf(instance)) > 0 ? USABLE : WITHDRAWN;
@@ -45,17 +47,21 @@ public enum Rank {
 
     /** Tells an operator why an instance gets no traffic while a better rank has instances. */
     public static String explain(ServiceInstance instance, Split split) {
-        String doubt = instance.details().doubt().reason().explanation();
+        String why = instance.evidence().reason().explanation();
         Status status = instance.status();
         return switch (of(instance, split)) {
             case USABLE, WITHDRAWN -> "the split gives 0 % to " + Split.describe(split.partOf(instance));
-            case UNPROVEN -> "no probe has reached it, and " + doubt;
-            case SILENT -> "it does not respond to connections, and " + doubt;
+            case UNPROVEN ->
+                (instance.evidence().finding() == Evidence.Finding.INTERCEPTED
+                                ? "a proxy accepts all connections of this agent, and "
+                                : "no probe has reached it, and ")
+                        + why;
+            case SILENT -> "it does not respond to connections, and " + why;
             case REFUSED ->
-                switch (instance.details().doubt().reach()) {
-                    case REOPENED -> "it was dead for its TTL, so another program may have its address, and " + doubt;
-                    case HIDDEN -> "a bridge of this host has the same subnet, and " + doubt;
-                    default -> "it refuses connections, and " + doubt;
+                switch (instance.evidence().finding()) {
+                    case REOPENED -> "it was dead for its TTL, so another program may have its address, and " + why;
+                    case HIDDEN -> "a bridge of this host has the same subnet, and " + why;
+                    default -> "it refuses connections, and " + why;
                 };
             case NONE -> status.getsTraffic() ? "its address is invalid" : "it is " + status.text();
         };

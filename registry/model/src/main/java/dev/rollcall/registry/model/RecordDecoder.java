@@ -69,9 +69,18 @@ final class RecordDecoder extends JsonReader {
         InstanceUsers by = InstanceUsers.of(users.text("registration"), users.text("drain"));
         InstanceOverride override = addedObject("override").override();
         boolean portOpen = Boolean.TRUE.equals(read("portOpen")) && status() == Status.CRITICAL;
-        Failure failure = portOpen ? Failure.PORT_OPEN : Failure.NONE;
+        Liveness liveness =
+                new Liveness(PortProtocol.decode(read("speaks")), portOpen, Boolean.TRUE.equals(read("handover")));
         return new InstanceDetails(
-                reason, checks, attributes, agentAddress, by, override, origin, nodeText(), Doubt.NONE, failure);
+                reason,
+                checks,
+                attributes,
+                agentAddress,
+                by,
+                override,
+                origin,
+                nodeText(),
+                liveness.equals(Liveness.NONE) ? Liveness.NONE : liveness);
     }
 
     private CheckSummary check() {

@@ -10,6 +10,7 @@ import java.util.Map;
  * @param port 1 to 65535, or 0 for a service without a port, which only the Consul API can register
  * @param ttlSeconds TTL of the lease that the record is attached to
  * @param agent the agent that wrote the record
+ * @param evidence what the agent that lists the instance knows beyond the record; none in a record as it is stored
  */
 public record ServiceInstance(
         String service,
@@ -23,7 +24,8 @@ public record ServiceInstance(
         int weight,
         int ttlSeconds,
         AgentIdentity agent,
-        InstanceDetails details) {
+        InstanceDetails details,
+        Evidence evidence) {
     public ServiceInstance {
         DnsLabel.require("service name", service);
         DnsLabel.require("service id", id);
@@ -71,7 +73,8 @@ public record ServiceInstance(
                 .meta(meta)
                 .weight(weight)
                 .ttlSeconds(ttlSeconds)
-                .details(details);
+                .details(details)
+                .evidence(evidence);
     }
 
     /** Returns the name of the service as registered. {@link #service} is its label. */
@@ -103,6 +106,20 @@ public record ServiceInstance(
     /** Returns the instance with other details. */
     public ServiceInstance withDetails(InstanceDetails newDetails) {
         return toBuilder().details(newDetails).build();
+    }
+
+    public ServiceInstance withEvidence(Evidence newEvidence) {
+        return newEvidence.equals(evidence)
+                ? this
+                : toBuilder().evidence(newEvidence).build();
+    }
+
+    public Liveness liveness() {
+        return details.liveness();
+    }
+
+    public ServiceInstance withLiveness(Liveness next) {
+        return next.equals(liveness()) ? this : withDetails(details.withLiveness(next));
     }
 
     /** Returns the instance with another status. */
@@ -145,6 +162,7 @@ public record ServiceInstance(
         private int weight = ServiceDefinition.DEFAULT_WEIGHT;
         private int ttlSeconds = ServiceDefinition.DEFAULT_TTL_SECONDS;
         private InstanceDetails details = InstanceDetails.NONE;
+        private Evidence evidence = Evidence.NONE;
 
         private Builder(String service, String id, AgentIdentity agent) {
             this.service = service;
@@ -193,6 +211,11 @@ public record ServiceInstance(
             return this;
         }
 
+        public Builder evidence(Evidence value) {
+            evidence = value;
+            return this;
+        }
+
         /**
          * Creates the instance.
          *
@@ -200,7 +223,7 @@ public record ServiceInstance(
          */
         public ServiceInstance build() {
             return new ServiceInstance(
-                    service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, details);
+                    service, id, address, port, status, zone, tags, meta, weight, ttlSeconds, agent, details, evidence);
         }
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param failover null if the default rule of the site applies
  * @param user the user of the last change; empty without authentication
  * @param problem why the stored rules are ignored; empty if they apply
- * @param protectBelow while a smaller percentage of the instances pass their checks, those with {@link Failure#PORT_OPEN} keep
+ * @param protectBelow while a smaller percentage of the instances pass their checks, those with {@link Liveness#portOpen} keep
  *     their traffic; 0 for never
  */
 public record ServiceRules(Split split, @Nullable Failover failover, String user, String problem, int protectBelow) {

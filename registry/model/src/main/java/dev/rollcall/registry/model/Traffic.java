@@ -71,7 +71,7 @@ final class Traffic {
         // Records can have an invalid IPv6 address, which gateways reject.
         boolean reachable = instance.address().indexOf(':') < 0 || NetUtil.isValidIpV6Address(instance.address());
         if (!reachable
-                || !(instance.status().getsTraffic() || instance.details().failure() == Failure.KEPT)) {
+                || !(instance.status().getsTraffic() || instance.evidence().kept())) {
             return 0;
         }
         StatusWeights weights = instance.details().attributes().weights();

@@ -76,7 +76,7 @@ public record WarmUp(int seconds, int step, int fullWeight) {
         return fails && !of(stored).isSet() ? FIRST : of(stored).step;
     }
 
-    /** Returns an instance at a step of its warm-up, if it has one. An endpoint gets 10, 30, 50, 70 or 90 % of its effective weight. */
+    /** Returns an instance at a step of its warm-up, if it has one. One that can get traffic has 10, 30, 50, 70 or 90 % of its effective weight. */
     public static ServiceInstance atStep(ServiceInstance instance, int step) {
         WarmUp given = of(instance);
         if (!given.isSet()) {
@@ -84,7 +84,7 @@ public record WarmUp(int seconds, int step, int fullWeight) {
         }
         ServiceInstance full =
                 instance.toBuilder().weight(fullWeightOf(instance)).build();
-        boolean reduced = step < DONE && full.isEndpoint();
+        boolean reduced = step < DONE && (full.isEndpoint() || full.liveness().portOpen());
         ServiceAttributes attributes =
                 full.details().attributes().withWarmUp(new WarmUp(given.seconds, step, reduced ? full.weight() : 0));
         if (!reduced) {

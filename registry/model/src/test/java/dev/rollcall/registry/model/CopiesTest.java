@@ -59,8 +59,8 @@ class CopiesTest {
                     DRAIN,
                     InstanceOrigin.EXTERNAL,
                     new NodeState("", Map.of("rack", "1"), Map.of(), List.of()).encode(),
-                    Doubt.LEASE_EXPIRED,
-                    Failure.NONE));
+                    new Liveness(PortProtocol.TLS, false, true)),
+            Evidence.LEASE_EXPIRED);
 
     private static ServiceAttributes filledAttributes() {
         RecordComponent[] fields = ServiceAttributes.class.getRecordComponents();
@@ -141,7 +141,8 @@ class CopiesTest {
                 DefinitionJson.decode(
                         new JsonObject(DefinitionJson.encode(DEFINITION).encode())));
         assertEquals(
-                INSTANCE.withDetails(InstanceDetails.NONE.withAttributes(ATTRIBUTES)),
+                INSTANCE.withDetails(InstanceDetails.NONE.withAttributes(ATTRIBUTES))
+                        .withEvidence(Evidence.NONE),
                 ServiceInstance.of(DEFINITION, INSTANCE.status(), INSTANCE.agent()));
     }
 
@@ -155,7 +156,7 @@ class CopiesTest {
                         .withUsers(details.users()));
         assertEquals(INSTANCE, DRAIN.applyTo(INSTANCE.withStatus(INSTANCE.status())));
         assertEquals(
-                INSTANCE.withDetails(details.withDoubt(Doubt.NONE)),
+                INSTANCE.withEvidence(Evidence.NONE),
                 InstanceRecord.decode(
                         InstanceRecord.instanceKey("name", "i1"),
                         InstanceRecord.encode(INSTANCE).encode()));
@@ -164,17 +165,28 @@ class CopiesTest {
     @Test
     void recordHasTheOpenPortOfACriticalInstanceButNotThatItIsKept() {
         ServiceInstance kept = INSTANCE.withStatus(Status.CRITICAL)
-                .withDetails(INSTANCE.details().withFailure(Failure.KEPT));
+                .withLiveness(Liveness.NONE.withPortOpen(true))
+                .withEvidence(Evidence.NONE.withKept(true));
         String key = InstanceRecord.instanceKey("name", "i1");
         assertEquals(
-                Failure.PORT_OPEN,
-                InstanceRecord.decode(key, InstanceRecord.encode(kept).encode())
-                        .details()
-                        .failure());
+                kept.withEvidence(Evidence.NONE),
+                InstanceRecord.decode(key, InstanceRecord.encode(kept).encode()));
         String draining =
                 InstanceRecord.encode(kept.withStatus(Status.DRAINING)).encode();
-        assertEquals(
-                Failure.NONE, InstanceRecord.decode(key, draining).details().failure());
+        assertEquals(Liveness.NONE, InstanceRecord.decode(key, draining).liveness());
+    }
+
+    @Test
+    void recordAsksForNoOtherProbeThanTheTwoFixedOnes() {
+        for (Object speaks : List.of("tcp", "GET /admin", 1, List.of("http"))) {
+            String record =
+                    InstanceRecord.encode(INSTANCE).put("speaks", speaks).encode();
+            assertEquals(
+                    PortProtocol.NONE,
+                    InstanceRecord.decode(InstanceRecord.instanceKey("name", "i1"), record)
+                            .liveness()
+                            .speaks());
+        }
     }
 
     @Test

@@ -164,6 +164,7 @@ public final class Catalog {
         if (!table.status().ready().succeeded()) {
             return Future.failedFuture(new NotLoadedException());
         }
+        table.noteUse();
         TableSnapshot snapshot = table.snapshot();
         if (snapshot.holdsAll() || table.hasAllFromDisk()) {
             return Future.succeededFuture(selections.of(snapshot));

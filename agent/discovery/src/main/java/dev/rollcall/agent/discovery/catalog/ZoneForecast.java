@@ -7,8 +7,7 @@ import dev.rollcall.registry.core.agents.AgentRecord;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.TableStatus;
-import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.Future;
@@ -168,10 +167,11 @@ public record ZoneForecast(List<String> zones, int examined, List<ZoneLoss.Effec
         private static ServiceView behindLostLink(ServiceView copies) {
             List<ServiceInstance> doubted = new ArrayList<>();
             for (ServiceInstance copy : copies.instances()) {
-                InstanceDetails details = copy.details();
-                Doubt.Reach probed = details.doubt().reach();
-                Doubt doubt = new Doubt(Doubt.Reason.LINK_LOST, probed.hasFailed() ? probed : Doubt.Reach.REACHED);
-                doubted.add(copy.withDetails(details.withDoubt(doubt)));
+
+                Evidence.Finding probed = copy.evidence().finding();
+                Evidence evidence =
+                        new Evidence(Evidence.Reason.LINK_LOST, probed.hasFailed() ? probed : Evidence.Finding.REACHED);
+                doubted.add(copy.withEvidence(evidence));
             }
             return copies.with(doubted);
         }

@@ -2,7 +2,7 @@ package dev.rollcall.agent.discovery.catalog;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.ranks.Ranks;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
@@ -130,7 +130,7 @@ public record ZoneLoss(Set<String> zones, Set<String> agents) {
             return Optional.of(Risk.SUSPECT);
         }
         if (!instance.site().isEmpty()) {
-            boolean lost = instance.details().doubt().reason() == Doubt.Reason.LINK_LOST;
+            boolean lost = instance.evidence().reason() == Evidence.Reason.LINK_LOST;
             return lost ? Optional.of(Risk.LINK_LOST) : Optional.empty();
         }
         if (instance.details().origin() == InstanceOrigin.AGENT

@@ -125,12 +125,9 @@ public final class EtcdKeyValue implements KeyValue {
         client.onMissingAgents(listener);
     }
 
-    /** etcd returns a TTL of -1 for an unknown lease. */
     @Override
-    public Future<Boolean> leaseExists(long leaseId) {
-        return translated(client.timeToLive(leaseId, false)
-                // The leader reports 0 for an expired lease until it has applied the revocation.
-                .map(lease -> lease.getTTL() > 0));
+    public Future<Long> remainingSeconds(long leaseId) {
+        return translated(client.timeToLive(leaseId, false).map(LeaseTimeToLiveResponse::getTTL));
     }
 
     @Override

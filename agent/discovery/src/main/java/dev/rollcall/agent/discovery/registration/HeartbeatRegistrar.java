@@ -5,6 +5,7 @@ import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.SiteGuard;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.register.heartbeat.Sender;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
@@ -24,18 +25,24 @@ public final class HeartbeatRegistrar {
 
     /** See {@link HeartbeatInstances#register}. */
     public Future<Void> register(
-            Permit permit, ServiceInstance given, Predicate<ServiceInstance> isOutdated, OverrideChange initial) {
+            Permit permit,
+            ServiceInstance given,
+            Predicate<ServiceInstance> isOutdated,
+            OverrideChange initial,
+            Sender sender) {
         ServiceInstance named =
                 given.withDetails(given.details().withUsers(InstanceUsers.of(permit.userOrAgent(), "")));
         return permit.register(
                 given.service(),
-                () -> site.admit(given.service()).compose(admitted -> instances.register(named, isOutdated, initial)));
+                () -> site.admit(given.service())
+                        .compose(admitted -> instances.register(named, isOutdated, initial, sender)));
     }
 
     /** See {@link HeartbeatInstances#heartbeat}. */
-    public Future<Boolean> heartbeat(Permit permit, String name, String id, Predicate<ServiceInstance> isCurrent) {
+    public Future<Boolean> heartbeat(
+            Permit permit, String name, String id, Predicate<ServiceInstance> isCurrent, Sender sender) {
         String service = Labels.of(name);
-        return permit.register(service, () -> instances.heartbeat(service, Labels.of(id), isCurrent));
+        return permit.register(service, () -> instances.heartbeat(service, Labels.of(id), isCurrent, sender));
     }
 
     /** See {@link HeartbeatInstances#change}. */

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Failure;
+import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
@@ -41,7 +41,7 @@ class ZoneLossTest {
 
     @Test
     void subsetFailsOverByItsOwnCountToAZoneOfTheSameName() {
-        failOver(Doubt.NONE, Split.NONE, in("a", "primary"));
+        failOver(Evidence.NONE, Split.NONE, in("a", "primary"));
         assertEquals("web LOCAL []; web?tag=primary FAILS_OVER [west]", effects(in("a", "primary"), in("b")));
     }
 
@@ -50,17 +50,17 @@ class ZoneLossTest {
         split = WITHDRAWN;
         assertEquals("web LAST_RESORT []", effects(in("a"), in("b", "canary")));
         assertEquals("web?tag=canary LOCAL []", effects(in("b"), in("a", "canary"), in("b", "canary")));
-        failOver(Doubt.NONE, Split.NONE, in("w"));
+        failOver(Evidence.NONE, Split.NONE, in("w"));
         assertEquals("web FAILS_OVER [west]", effects(in("a"), in("b", "canary")));
         split = Split.NONE;
-        failOver(Doubt.NONE, WITHDRAWN, in("w", "canary"));
+        failOver(Evidence.NONE, WITHDRAWN, in("w", "canary"));
         assertEquals("web LAST_RESORT [west]", effects(in("a")));
     }
 
     @Test
     void keptInstancesAreOnlyALastResort() {
         ServiceInstance critical = in("b").withStatus(Status.CRITICAL);
-        ServiceInstance open = critical.withDetails(critical.details().withFailure(Failure.PORT_OPEN));
+        ServiceInstance open = critical.withLiveness(Liveness.NONE.withPortOpen(true));
         ServiceView web = ServiceView.of("web", 1, List.of(in("a"), open), ServiceRules.NONE.withProtectBelow(50, ""));
         assertEquals(
                 new ZoneLoss.Result(ZoneLoss.Outcome.LAST_RESORT, 1, List.of()),
@@ -75,7 +75,7 @@ class ZoneLossTest {
         assertEquals(
                 "web LOCAL [] or NOTHING_LEFT [AGENT_LOST]",
                 effects(in("a").toBuilder().zone("b").build()));
-        failOver(new Doubt(Doubt.Reason.LINK_LOST, Doubt.Reach.REACHED), Split.NONE, in("w"));
+        failOver(new Evidence(Evidence.Reason.LINK_LOST, Evidence.Finding.REACHED), Split.NONE, in("w"));
         assertEquals("web FAILS_OVER [west] or NOTHING_LEFT [LINK_LOST]", effects(in("a")));
     }
 
@@ -88,9 +88,9 @@ class ZoneLossTest {
                 .build();
     }
 
-    private void failOver(Doubt doubt, Split ofWest, ServiceInstance instance) {
+    private void failOver(Evidence evidence, Split ofWest, ServiceInstance instance) {
         rule = new Failover(List.of("west"), 1, Duration.ZERO, List.of("primary"));
-        ServiceInstance doubted = instance.withDetails(instance.details().withDoubt(doubt));
+        ServiceInstance doubted = instance.withEvidence(evidence);
         copies.put("west", view(ofWest, SiteCopy.decode("west", "", doubted)));
     }
 

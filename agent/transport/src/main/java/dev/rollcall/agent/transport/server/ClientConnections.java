@@ -171,6 +171,12 @@ public final class ClientConnections {
         }
     }
 
+    /** Completes when the connection of a request closes, and is the same object for all its requests. Null as for {@link #memoryOf}. */
+    public static @Nullable Future<Void> closeOf(HttpServerRequest request) {
+        ConnectionTimeouts timeouts = timeoutsOf(request);
+        return timeouts == null ? null : timeouts.closed();
+    }
+
     private static @Nullable ConnectionTimeouts timeoutsOf(HttpServerRequest request) {
         Context context = Vertx.currentContext();
         ClientConnections connections = context == null ? null : context.get(ClientConnections.class);

@@ -3,6 +3,7 @@ package dev.rollcall.agent.transport.server;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
+import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
@@ -44,6 +45,7 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
     private @Nullable Runnable ping;
     private boolean plainHttp2;
     private @Nullable ProbeConnection probes;
+    private @Nullable Promise<Void> closed;
 
     /** @param limiter of the connection's event loop */
     ConnectionTimeouts(ConnectionLimits limits, EventLoopLimiter limiter) {
@@ -109,7 +111,15 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
     }
 
     void onClose(Runnable task) {
-        context().channel().closeFuture().addListener(closed -> task.run());
+        context().channel().closeFuture().addListener(ended -> task.run());
+    }
+
+    io.vertx.core.Future<Void> closed() {
+        if (closed == null) {
+            closed = Promise.promise();
+            onClose(closed::complete);
+        }
+        return closed.future();
     }
 
     private ChannelHandlerContext context() {

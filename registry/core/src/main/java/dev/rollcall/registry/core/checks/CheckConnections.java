@@ -176,6 +176,11 @@ final class CheckConnections {
         return tcp(clients(target.tls()).tcp(), target, timeoutMs, exchange);
     }
 
+    /** Like {@link #tcp}, for an exchange that may begin TLS and accept any certificate. */
+    <T> Future<T> unverified(Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
+        return tcp(trustingAll.tcp(), target, timeoutMs, exchange);
+    }
+
     private <T> Future<T> tcp(
             NetClient client, Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
         ClientSSLOptions tls = target.tls();

@@ -20,12 +20,20 @@ public record CheckResult(Outcome outcome, String output) {
         PASS,
         /** Healthy, but the service returned a warning. */
         WARN,
-        /** Not healthy, or no response before the timeout. */
+        /** Not healthy. */
         FAIL,
+        /** No response before the timeout. */
+        SILENT,
+        /** The connection was accepted, and then closed without a response, as by a proxy whose process is gone. */
+        DROPPED,
         /** Connection refused; by default the check becomes critical immediately. */
         REFUSED,
         /** The agent could not run the probe or receive its response. Says nothing about the service. */
-        INCONCLUSIVE
+        INCONCLUSIVE;
+
+        public boolean isHealthy() {
+            return this == PASS || this == WARN;
+        }
     }
 
     public CheckResult {

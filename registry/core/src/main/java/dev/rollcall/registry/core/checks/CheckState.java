@@ -25,7 +25,7 @@ record CheckState(Status status, int consecutive, int rise, int fall) {
         if (outcome == Outcome.INCONCLUSIVE) {
             return this;
         }
-        boolean passed = outcome == Outcome.PASS || outcome == Outcome.WARN;
+        boolean passed = outcome.isHealthy();
         Status healthy = outcome == Outcome.WARN ? Status.WARNING : Status.PASSING;
         return switch (status) {
             case STARTING -> passed ? with(healthy, 0) : this;

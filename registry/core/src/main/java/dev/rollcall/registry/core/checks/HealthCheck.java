@@ -8,6 +8,7 @@ import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import java.time.Duration;
@@ -109,7 +110,13 @@ final class HealthCheck {
         }
         return check.action() instanceof CheckAction.Ttl reports
                 ? new ReportTimer(loop, reports.ttl(), this::expired)
-                : new ProbeSchedule(loop, probes.of(check), this::intervalMs, this::handleResult);
+                : new ProbeSchedule(loop, probeOf(check), this::intervalMs, this::handleResult);
+    }
+
+    private Probe probeOf(CheckDefinition check) {
+        return HangProbe.appliesTo(check)
+                ? HangProbe.of(probes, check, () -> status().getsTraffic())
+                : probes.of(check);
     }
 
     /** A service that is starting gets traffic as soon as it is ready. Commands keep their interval, because they can be expensive. */
@@ -198,7 +205,8 @@ final class HealthCheck {
         state = state.withThresholds(newDefinition.rise(), newDefinition.fall());
         if (otherAction
                 || !before.interval().equals(newDefinition.interval())
-                || !before.timeout().equals(newDefinition.timeout())) {
+                || !before.timeout().equals(newDefinition.timeout())
+                || HangProbe.appliesTo(before) != HangProbe.appliesTo(newDefinition)) {
             source.stop();
             source = sourceOf(newDefinition);
             if (started) {
@@ -256,16 +264,39 @@ final class HealthCheck {
 
     /** Whether the check is critical although its server has not refused the request. */
     boolean failsWithOpenPort() {
-        boolean request = definition.type() == CheckAction.Type.HTTP || definition.type() == CheckAction.Type.GRPC;
-        return request && last != null && state.status() == Status.CRITICAL && sign != Sign.REFUSED;
+        return definition.type().isRequest()
+                && last != null
+                && state.status() == Status.CRITICAL
+                && sign != Sign.REFUSED;
+    }
+
+    boolean dropsRequests() {
+        return last != null && last.outcome() == Outcome.DROPPED;
+    }
+
+    boolean lacksReport() {
+        return source instanceof ReportTimer timer && timer.remainingMs() <= 0;
     }
 
     /** Whether this endpoint has refused a probe since the check has last passed. */
     boolean wasRefusedBy(HostPort endpoint) {
-        CheckAction action = definition.action();
-        if (sign != Sign.REFUSED) {
-            return false;
+        return sign == Sign.REFUSED && isOf(endpoint);
+    }
+
+    /** Returns what the check speaks with this endpoint. */
+    PortProtocol protocolAt(HostPort endpoint) {
+        if (!isOf(endpoint)) {
+            return PortProtocol.NONE;
         }
+        CheckAction action = definition.action();
+        boolean tls = action instanceof CheckAction.Http http
+                ? CheckUrl.of(http.url()).secure()
+                : action.tls() != null;
+        return tls ? PortProtocol.TLS : definition.type().isRequest() ? PortProtocol.HTTP : PortProtocol.NONE;
+    }
+
+    private boolean isOf(HostPort endpoint) {
+        CheckAction action = definition.action();
         if (action instanceof CheckAction.Http http) {
             CheckUrl url = CheckUrl.of(http.url());
             return isSame(url.authority().host(), url.port(), endpoint);
@@ -460,7 +491,8 @@ final class HealthCheck {
                 : outcome == Outcome.REFUSED && !definition.refusedIsCritical();
         // The check of a new instance that begins as critical needs all its passes too.
         boolean onePass = expectsNewProcess() && definition.initialStatus() != Status.CRITICAL;
-        CheckState next = state.withThresholds(onePass ? 1 : state.rise(), state.fall())
+        boolean hangs = outcome == Outcome.SILENT && HangProbe.appliesTo(definition);
+        CheckState next = state.withThresholds(onePass ? 1 : state.rise(), hangs ? 1 : state.fall())
                 .after(fails ? Outcome.FAIL : outcome)
                 .withThresholds(state.rise(), state.fall());
         if ((resumed || definition.setsTag()) && next.status() == Status.STARTING) {
@@ -490,10 +522,11 @@ final class HealthCheck {
     private boolean set(CheckResult result, CheckState next) {
         Status before = status();
         boolean first = last == null || redefined;
+        boolean dropped = dropsRequests();
         redefined = false;
         last = probes.toKeep(result);
         state = next;
-        boolean otherSign = noteSign(result.outcome());
+        boolean otherSign = noteSign(result.outcome()) || dropped != dropsRequests();
         if (status() != Status.PASSING) {
             passingOutput = "";
         } else if (passingOutput.isEmpty() && result.outcome() == Outcome.PASS) {
@@ -514,7 +547,7 @@ final class HealthCheck {
         Sign before = sign;
         if (outcome == Outcome.REFUSED) {
             sign = Sign.REFUSED;
-        } else if (outcome != Outcome.FAIL && state.status().getsTraffic()) {
+        } else if (outcome.isHealthy() && state.status().getsTraffic()) {
             sign = Sign.PASSED;
             quickUntilNanos = loop.nanoTime();
         }
@@ -523,7 +556,7 @@ final class HealthCheck {
 
     /** Logs each failure reason once, so that a check that never passes does not fill the log. */
     private void logReason(CheckResult result, Status before) {
-        boolean failed = result.outcome() == Outcome.FAIL || result.outcome() == Outcome.REFUSED;
+        boolean failed = !result.outcome().isHealthy();
         if (failed && loggedReasons.size() < MAX_LOGGED_REASONS && loggedReasons.add(result.reason())) {
             LOG.warn("{} failed: {}", this, result.summary());
         } else if (!failed && (before == Status.CRITICAL || before == Status.STARTING) && status() != before) {

@@ -6,6 +6,7 @@ import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import java.time.Duration;
@@ -181,6 +182,24 @@ public final class HealthChecks {
     /** Whether an HTTP or gRPC check is critical although its server has not refused the connection. */
     public boolean failWithOpenPort() {
         return ofStatus().anyMatch(HealthCheck::failsWithOpenPort);
+    }
+
+    /** Whether the last connection of a check was closed without a response, so that an open port is only that of a proxy. */
+    public boolean dropRequests() {
+        return ofStatus().anyMatch(HealthCheck::dropsRequests);
+    }
+
+    /** Whether the TTL of a check has ended. */
+    public boolean lackReports() {
+        return ofStatus().anyMatch(HealthCheck::lacksReport);
+    }
+
+    /** Returns the protocol in which a check talks to this endpoint. One at another port tells nothing of it. */
+    public PortProtocol protocolAt(HostPort endpoint) {
+        return ofStatus()
+                .map(check -> check.protocolAt(endpoint))
+                .max(Comparator.naturalOrder())
+                .orElse(PortProtocol.NONE);
     }
 
     /** Whether the process has crashed, or this endpoint has refused a check that has not passed since. */

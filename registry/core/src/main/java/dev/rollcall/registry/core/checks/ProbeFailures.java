@@ -7,6 +7,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -14,6 +15,7 @@ import java.security.cert.CertificateNotYetValidException;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,8 @@ final class ProbeFailures {
             new LocalError("Operation not permitted", "a local firewall or sandbox forbids it"),
             new LocalError("Permission denied", "a local firewall or sandbox forbids it"));
 
+    private static final Pattern DROPPED = Pattern.compile("(?i)connection (was )?(closed|reset)|broken pipe");
+
     private ProbeFailures() {}
 
     /** Returns the result of a probe that ended with this exception. */
@@ -50,7 +54,7 @@ final class ProbeFailures {
         if (failure instanceof TimeoutException
                 || failure instanceof ConnectTimeoutException
                 || message(failure).contains("Connection timed out")) {
-            return new CheckResult(Outcome.FAIL, "no response within " + timeoutMs + " ms");
+            return new CheckResult(Outcome.SILENT, "no response within " + timeoutMs + " ms");
         }
         if (failure instanceof NoRouteToHostException) {
             // The native transport reports a missing local route and a host that is down with the same exception.
@@ -60,7 +64,17 @@ final class ProbeFailures {
             return new CheckResult(Outcome.REFUSED, "connection refused");
         }
         String tls = tlsReason(failure);
-        return new CheckResult(Outcome.FAIL, tls == null ? message(failure) : tls);
+        if (tls != null) {
+            return new CheckResult(Outcome.FAIL, tls);
+        }
+        return new CheckResult(isDropped(failure) ? Outcome.DROPPED : Outcome.FAIL, message(failure));
+    }
+
+    /** Whether the other side has closed the connection. Vert.x and the native transport tell that only in their messages. */
+    static boolean isDropped(Throwable failure) {
+        return failure instanceof ClosedChannelException
+                || DROPPED.matcher(message(failure)).find()
+                || (failure.getCause() != null && isDropped(failure.getCause()));
     }
 
     /**

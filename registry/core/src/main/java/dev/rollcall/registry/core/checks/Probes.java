@@ -8,15 +8,21 @@ import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the probes of an agent and owns what they share: connections and commands. */
 public class Probes {
+    /** Includes the kernel's second attempt after one second, so that one lost packet is no failure. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
+
     private final EventLoop loop;
     private final CheckConnections connections;
     private final CommandRunner commands;
@@ -57,7 +63,21 @@ public class Probes {
     /** Creates the probe of a check. */
     public Probe of(CheckDefinition check) {
         long timeoutMs = check.timeout().toMillis();
-        Probe probe = probe(check.action(), timeoutMs);
+        return withResults(probe(check.action(), timeoutMs), timeoutMs);
+    }
+
+    /** Creates the probe of a port. Throws {@link InvalidServiceException} for an address that no check could have. */
+    public Probe ofPort(HostPort address, PortProtocol protocol) {
+        return protocol == PortProtocol.NONE
+                ? of(CheckDefinition.tcp(address.toString())
+                        .timeout(CONNECT_TIMEOUT)
+                        .build())
+                : withResults(
+                        new ResponseProbe(loop, connections, address, protocol, CONNECT_TIMEOUT.toMillis()),
+                        CONNECT_TIMEOUT.toMillis());
+    }
+
+    private static Probe withResults(Probe probe, long timeoutMs) {
         // The clients throw on some invalid targets; compose turns the exception into a failed future.
         return () -> Future.succeededFuture()
                 .compose(ignored -> probe.run())

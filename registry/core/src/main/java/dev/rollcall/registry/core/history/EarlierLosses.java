@@ -45,7 +45,7 @@ public final class EarlierLosses {
         this.suspects = suspects;
     }
 
-    /** Completes the table, which must be ready. */
+    /** Completes the table, which must have its first lists. */
     Future<Void> restore() {
         Future<Void> read = table.snapshot().holdsAll()
                 ? readEvents(null, Long.MAX_VALUE)
@@ -105,10 +105,7 @@ public final class EarlierLosses {
         // This key says that an operator has confirmed that the lost instances are gone.
         return store.find(InstanceRecord.INSTANCES + service)
                 .compose(key -> key.isPresent() ? Future.succeededFuture(Map.of()) : lostAfter(service, revision - 1))
-                .map(lost -> {
-                    suspects.restoreLosses(service, lost);
-                    return null;
-                });
+                .compose(lost -> suspects.restoreLosses(service, lost));
     }
 
     /**
@@ -124,7 +121,7 @@ public final class EarlierLosses {
                             && event != null
                             && isLoss(event)
                             && !instance.details().imported()
-                            && !InstanceRecord.isHandedOver(pair.value())
+                            && !instance.liveness().handedOver()
                             && lostBytes < HistoryMemory.MAX_BYTES) {
                         lostBytes += instance.heapBytes();
                         lost.put(instance, Math.max(0, nowMs - event.timeMs()));

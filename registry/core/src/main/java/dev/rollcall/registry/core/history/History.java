@@ -98,19 +98,32 @@ public final class History {
         ready.onSuccess(ignored -> loop.run(this::awaitInstances));
     }
 
-    /** Adds the instances to a table that were lost together shortly before its start, see {@link EarlierLosses}. */
+    /** Adds the instances to a table that were lost together before it held their service, see {@link EarlierLosses}. Precedes its start. */
     public void restoreLosses(AllServices table, Suspects suspects) {
-        table.status().ready().onSuccess(ignored -> loop.run(() -> restoreWithRetry(table, suspects)));
+        suspects.restoreWith(service -> {
+            Future<Void> restored = service == null
+                    ? restoreWithRetry(table, suspects)
+                    : new EarlierLosses(reader, table, suspects).restoreService(service);
+            // Outdated lists say that they are, and must not wait for the store.
+            return table.status().freshness() == Freshness.CURRENT ? restored : Future.succeededFuture();
+        });
     }
 
-    private void restoreWithRetry(AllServices table, Suspects suspects) {
-        if (!closed && table.status().freshness() == Freshness.SAVED) {
-            loop.after(SAVED_LISTS_CHECK_MS, () -> restoreWithRetry(table, suspects));
-        } else if (!closed) {
-            new EarlierLosses(reader, table, suspects)
-                    .restore()
-                    .onFailure(unavailable -> loop.after(RETRY_MS, () -> restoreWithRetry(table, suspects)));
+    /** Returns the first attempt. */
+    private Future<Void> restoreWithRetry(AllServices table, Suspects suspects) {
+        Runnable again = () -> {
+            var unused = restoreWithRetry(table, suspects);
+        };
+        if (closed) {
+            return Future.succeededFuture();
         }
+        if (table.status().freshness() == Freshness.SAVED) {
+            loop.after(SAVED_LISTS_CHECK_MS, again);
+            return Future.succeededFuture();
+        }
+        return new EarlierLosses(reader, table, suspects)
+                .restore()
+                .onFailure(unavailable -> loop.after(RETRY_MS, again));
     }
 
     private void awaitInstances() {

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The instances of a service at one site, with what this agent knows beyond their records.
  *
- * @param instances stored ones in any status, and suspects, sorted by id. Each unconfirmed one has its {@code Doubt}
+ * @param instances stored ones in any status, and suspects, sorted by id. Each unconfirmed one has its {@code Evidence}
  */
 public record CorrectedList(List<ServiceInstance> instances, ServiceRules rules) {
     /** Returns the list of other instances under the same rules. */

@@ -1,10 +1,9 @@
 package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.CheckTags;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
@@ -278,23 +277,20 @@ public final class MassLossProtection {
         withdraw(loss, false);
     }
 
-    /** The suspects at a {@code host:port} were probed. An inconclusive outcome changes nothing. */
-    public void probed(String address, Outcome outcome, long nowMs) {
+    /** The suspects at a {@code host:port} were probed.  */
+    public void probed(String address, Evidence.Finding finding, long nowMs) {
         for (Loss loss : List.copyOf(lossesByAddress.getOrDefault(address, Set.of()))) {
             if (loss.suspect) {
-                probed(loss, outcome, nowMs);
+                probed(loss, finding, nowMs);
             }
         }
     }
 
-    private void probed(Loss loss, Outcome outcome, long nowMs) {
-        switch (outcome) {
-            case PASS, WARN -> {
+    private void probed(Loss loss, Evidence.Finding finding, long nowMs) {
+        switch (finding) {
+            case REACHED -> {
                 loss.failures = 0;
-                if (loss.instance.details().doubt().reach().hasFailed()) {
-                    loss.instance =
-                            loss.instance.withDetails(loss.instance.details().withDoubt(Doubt.LEASE_EXPIRED));
-                }
+                loss.instance = loss.instance.withEvidence(Evidence.LEASE_EXPIRED);
                 ServiceLosses lost = services.get(loss.instance.service());
                 if (always && lost != null && lost.endpoints == 0 && !loss.shortened) {
                     loss.untilMs = nowMs + SUSPECT_MS;
@@ -302,8 +298,8 @@ public final class MassLossProtection {
             }
             // The host is up, and the instance is not.
             case REFUSED -> loss.failures = MAX_FAILURES;
-            case FAIL -> loss.failures++;
-            case INCONCLUSIVE -> {}
+            case SILENT -> loss.failures++;
+            default -> {}
         }
         if (loss.failures >= MAX_FAILURES) {
             remove(loss, false);
@@ -379,10 +375,8 @@ public final class MassLossProtection {
         String reason = alone ? "its registration expired" : "its registration expired together with others";
         return CheckTags.without(instance)
                 .withStatus(Status.SUSPECT)
-                .withDetails(instance.details()
-                        .withReason(reason)
-                        .withDoubt(new Doubt(
-                                Doubt.Reason.LEASE_EXPIRED,
-                                instance.details().doubt().reach())));
+                .withDetails(instance.details().withReason(reason))
+                .withEvidence(new Evidence(
+                        Evidence.Reason.LEASE_EXPIRED, instance.evidence().finding()));
     }
 }

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.liveness;
 
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class ProbeResults {
     }
 
     private static final class Endpoint {
-        Doubt.Reach reach;
+        Evidence.Finding finding;
         /** The last time at which it may have been alive. */
         long aliveMs;
         /** Whether it has been unreachable for its TTL. */
@@ -37,8 +37,8 @@ final class ProbeResults {
 
         /** A suspect brings the last failure of its record along. */
         Endpoint(ServiceInstance instance, long aliveMs) {
-            this.reach = instance.details().doubt().reach();
-            this.wasDead = reach == Doubt.Reach.REOPENED;
+            this.finding = instance.evidence().finding();
+            this.wasDead = finding == Evidence.Finding.REOPENED;
             this.aliveMs = aliveMs;
         }
     }
@@ -46,19 +46,19 @@ final class ProbeResults {
     /**
      * The input of one update.
      *
-     * @param reach returns the result that counts for an instance; null if the previous one stays
+     * @param finding returns the result that counts for an instance; null if the previous one stays
      * @param reachesOthers whether a probe of the service succeeds, so that silence is not the fault of this agent's network
      * @param confirmedMs when the records were last confirmed
      */
     record Probed(
-            Function<ServiceInstance, Doubt.@Nullable Reach> reach,
+            Function<ServiceInstance, Evidence.@Nullable Finding> finding,
             boolean reachesOthers,
             long confirmedMs,
             long nowMs) {}
 
-    Doubt.Reach of(ServiceInstance instance) {
+    Evidence.Finding of(ServiceInstance instance) {
         Endpoint endpoint = endpoints.get(new Key(instance));
-        return endpoint == null ? instance.details().doubt().reach() : endpoint.reach;
+        return endpoint == null ? instance.evidence().finding() : endpoint.finding;
     }
 
     int size() {
@@ -66,17 +66,17 @@ final class ProbeResults {
     }
 
     boolean hasFailures() {
-        return endpoints.values().stream().anyMatch(endpoint -> endpoint.reach.hasFailed());
+        return endpoints.values().stream().anyMatch(endpoint -> endpoint.finding.hasFailed());
     }
 
     boolean hasSuccesses() {
-        return endpoints.values().stream().anyMatch(endpoint -> endpoint.reach == Doubt.Reach.REACHED);
+        return endpoints.values().stream().anyMatch(endpoint -> endpoint.finding == Evidence.Finding.REACHED);
     }
 
     void presumeDead(ServiceInstance instance) {
         Endpoint endpoint = endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, 0));
         endpoint.wasDead = true;
-        endpoint.reach = Doubt.Reach.REOPENED;
+        endpoint.finding = Evidence.Finding.REOPENED;
     }
 
     /**
@@ -91,36 +91,37 @@ final class ProbeResults {
         for (ServiceInstance instance : unconfirmed) {
             Endpoint endpoint =
                     endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, probed.confirmedMs()));
-            Doubt.Reach reach = probed.reach().apply(instance);
+            Evidence.Finding finding = probed.finding().apply(instance);
             // A guessed address fails while it lacks a route, and stays unconfirmed, so only a probe can bring it back.
             endpoint.wasDead &= !UnconfirmedRecords.isGuessed(instance) || instance.status() == Status.SUSPECT;
-            if (reach == Doubt.Reach.REACHED && endpoint.wasDead) {
+            if (finding == Evidence.Finding.REACHED && endpoint.wasDead) {
                 reopened.add(endpoint);
-            } else if (reach != null) {
-                if (reach == Doubt.Reach.REFUSED || (reach == Doubt.Reach.SILENT && probed.reachesOthers())) {
+            } else if (finding != null) {
+                if (finding == Evidence.Finding.REFUSED
+                        || (finding == Evidence.Finding.SILENT && probed.reachesOthers())) {
                     endpoint.wasDead |= probed.nowMs() - endpoint.aliveMs >= instance.ttlSeconds() * 1_000L;
                 } else {
                     endpoint.aliveMs = probed.nowMs();
                 }
-                changed |= set(endpoint, reach);
+                changed |= set(endpoint, finding);
             }
         }
         long usable = confirmed
                 + endpoints.values().stream()
-                        .filter(one -> !one.reach.hasFailed())
+                        .filter(one -> !one.finding.hasFailed())
                         .count();
         for (Endpoint endpoint : reopened) {
             endpoint.wasDead = 2 * usable > confirmed + endpoints.size();
             endpoint.aliveMs = probed.nowMs();
             usable += endpoint.wasDead ? 0 : 1;
-            changed |= set(endpoint, endpoint.wasDead ? Doubt.Reach.REOPENED : Doubt.Reach.REACHED);
+            changed |= set(endpoint, endpoint.wasDead ? Evidence.Finding.REOPENED : Evidence.Finding.REACHED);
         }
         return changed;
     }
 
-    private static boolean set(Endpoint endpoint, Doubt.Reach reach) {
-        boolean differs = endpoint.reach != reach;
-        endpoint.reach = reach;
+    private static boolean set(Endpoint endpoint, Evidence.Finding finding) {
+        boolean differs = endpoint.finding != finding;
+        endpoint.finding = finding;
         return differs;
     }
 }

@@ -1,211 +1,211 @@
 package dev.rollcall.registry.core.liveness;
 
-import dev.rollcall.registry.core.checks.CheckResult;
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.checks.Probes;
-import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.platform.loop.EventLoop;
-import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.Future;
-import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.HashSet;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a TCP connection to each of a set of addresses, again and again. It sends nothing, because records are untrusted. Confined
- * to its loop.
+ * Probes ports again and again, for everyone in an agent who wants to know whether a process is behind one. It decides nothing. Confined to
+ * its loop.
  *
- * <p>All agents lose the store at the same moment, and may probe the same instance. So the interval grows with the users of its service, and
- * each agent probes at its own random phase of it, also for the first time.
+ * <p>Urgent, ordinary and background probes each have a budget of their own, so that thousands of one kind do not delay another.
  */
 public final class Prober {
-
-    static final int MAX_RUNNING = 64;
     public static final long INTERVAL_MS = 2_500;
+    static final int MAX_RUNNING = 64;
 
-    /** An instance often ends a moment after its agent. So an urgent probe is repeated after this time, and then after twice as long. */
-    private static final long FIRST_REPEAT_MS = 200;
+    private static final long WINDOW_MS = 100;
+    private static final int MAX_STARTS_PER_WINDOW = 20;
 
-    /** Includes the kernel's second attempt after one second, so that one lost packet is no failure. */
-    private static final Duration TIMEOUT = Duration.ofMillis(1_500);
+    /** More than one, because a listener that is closing can drop a probe. */
+    private static final int MAX_RUNNING_PER_WATCH = 2;
 
-    private static final long TICK_MS = 100;
-    private static final int MAX_STARTS_PER_TICK = 20;
+    private static final int MAX_FOREIGN = 10_000;
 
     private final EventLoop loop;
     private final Function<EventLoop, Probes> newProbes;
-    private final long minIntervalMs;
-    private final Listener listener;
     private final double phase;
-    private final Map<String, Address> addresses = new HashMap<>();
-    private final PriorityQueue<Address> queue = new PriorityQueue<>(
-            Comparator.comparingLong((Address one) -> one.dueMs).thenComparingLong(one -> one.number));
-    private final LongAdder started = new LongAdder();
+    private final Lane urgent = new Lane();
+    private final Lane ordinary = new Lane();
+    private final Lane background = new Lane();
+
+    /** The ports that have responded in another protocol than expected. MySQL and OpenSSH lock out a host that keeps connecting. */
+    private final Set<HostPort> foreign = new HashSet<>();
+
     private @Nullable Probes probes;
-    private long added;
-    private int running;
-    private long timer = -1;
-    private long tickMs = Long.MAX_VALUE;
-    private long lastTickMs = Long.MIN_VALUE;
+    private long watches;
+
+    public record Target(HostPort address, PortProtocol protocol) {}
 
     /**
-     * How often an address is probed.
+     * When a port is probed.
      *
-     * @param users the agents that may probe it too
-     * @param urgent whether its agent has just gone missing, while those of the other instances are there
+     * @param delayMs before the first probe
+     * @param firstIntervalMs it doubles with each probe. Probes are urgent until it has reached the last one
+     * @param inBackground whether nothing waits for the results
      */
-    record Pace(Crowd users, boolean urgent) {
-        /** Returns the pace of an address that two services have. */
-        Pace and(Pace other) {
-            return new Pace(users.agents() >= other.users.agents() ? users : other.users, urgent || other.urgent);
-        }
-    }
+    public record Pace(long delayMs, long firstIntervalMs, long intervalMs, boolean inBackground) {}
 
-    public interface Listener {
-        /** @param changed whether {@link #reach} has another result than before */
-        void probed(String address, Outcome outcome, boolean changed);
-    }
-
-    private static final class Address {
-        final String hostPort;
-        final long number;
-        long dueMs;
-        /** The interval after the next probe, unless its users need a longer one. */
-        long intervalMs;
-
-        Crowd users = Crowd.NONE;
-        Doubt.@Nullable Reach reach;
-
-        Address(String hostPort, long number, long dueMs, long intervalMs) {
-            this.hostPort = hostPort;
-            this.number = number;
-            this.dueMs = dueMs;
-            this.intervalMs = intervalMs;
-        }
-    }
-
-    public Prober(EventLoop loop, Function<EventLoop, Probes> newProbes, long minIntervalMs, Listener listener) {
+    public Prober(EventLoop loop, Function<EventLoop, Probes> newProbes) {
         this.loop = loop;
         this.newProbes = newProbes;
-        this.minIntervalMs = minIntervalMs;
-        this.listener = listener;
         this.phase = loop.random().nextDouble();
     }
 
-    /** Like {@link #follow(Map)}, for addresses that few other agents probe. */
-    public void follow(Set<String> wanted) {
-        Pace alone = new Pace(Crowd.NONE, false);
-        follow(wanted.stream().collect(Collectors.toMap(hostPort -> hostPort, hostPort -> alone)));
+    /** Probes a port until the result is closed. The listener runs on the loop. */
+    public Watch watch(Target target, Pace pace, Consumer<Outcome> listener) {
+        Watch watch = new Watch(target, pace, listener);
+        watch.enqueue(pace.delayMs());
+        return watch;
     }
 
-    /** Probes these addresses from now on, new ones in their order, and forgets all others. */
-    void follow(Map<String, Pace> wanted) {
-        if (addresses.keySet().retainAll(wanted.keySet())) {
-            queue.removeIf(one -> !wanted.containsKey(one.hostPort));
-        }
-        wanted.forEach((hostPort, pace) ->
-                addresses.computeIfAbsent(hostPort, first -> add(hostPort, pace)).users = pace.users());
-        tickLater();
+    /** Returns the time until this agent's own random moment in a period. All agents lose the store at once, and probe the same ports. */
+    long phaseMs(long periodMs) {
+        return periodMs <= 1 ? 0 : Math.floorMod(Math.round(phase * (double) periodMs) - loop.monotonicMs(), periodMs);
     }
 
-    private Address add(String hostPort, Pace pace) {
-        long nowMs = loop.monotonicMs();
-        long periodMs = Math.max(
-                1, pace.urgent() ? pace.users().firstProbeMs() : pace.users().endpointProbeMs());
-        long dueMs = nowMs + Math.floorMod(Math.round(phase * (double) periodMs) - nowMs, periodMs);
-        Address address = new Address(
-                hostPort, added++, dueMs, pace.urgent() ? Math.min(FIRST_REPEAT_MS, minIntervalMs) : minIntervalMs);
-        queue.add(address);
-        return address;
-    }
-
-    /** Returns the number of addresses that are probed. */
-    public int addresses() {
-        return addresses.size();
-    }
-
-    /** Returns the result of the last probe of an address; null before its first one has ended. */
-    Doubt.@Nullable Reach reach(String hostPort) {
-        Address address = addresses.get(hostPort);
-        return address == null ? null : address.reach;
-    }
-
-    /** Returns the number of probes since the start. Thread-safe. */
-    public long started() {
-        return started.sum();
-    }
-
+    /** Releases the sockets. The owners of watches close those. */
     public void close() {
-        follow(Map.of());
         if (probes != null) {
             probes.close();
         }
+        probes = null;
     }
 
-    private void tickLater() {
-        long nowMs = loop.monotonicMs();
-        long nextMs = queue.isEmpty()
-                ? Long.MAX_VALUE
-                : Math.max(Math.max(nowMs + 1, lastTickMs + TICK_MS), queue.element().dueMs);
-        if (nextMs < tickMs) {
-            loop.cancel(timer);
-            tickMs = nextMs;
-            timer = loop.after(nextMs - nowMs, () -> {
-                tickMs = Long.MAX_VALUE;
-                lastTickMs = loop.monotonicMs();
-                for (int i = 0; i < MAX_STARTS_PER_TICK && running < MAX_RUNNING && isAnyDue(); i++) {
-                    probe(queue.remove());
+    private Future<Outcome> probe(Target target) {
+        if (probes == null) {
+            probes = newProbes.apply(loop);
+        }
+        HostPort address = target.address();
+        try {
+            return probes.ofPort(address, foreign.contains(address) ? PortProtocol.NONE : target.protocol())
+                    .run()
+                    .map(result -> result.outcome() == Outcome.WARN ? noteForeign(address) : result.outcome());
+        } catch (InvalidServiceException unusable) {
+            return Future.succeededFuture(Outcome.INCONCLUSIVE);
+        }
+    }
+
+    private Outcome noteForeign(HostPort address) {
+        if (foreign.size() >= MAX_FOREIGN) {
+            foreign.clear();
+        }
+        foreign.add(address);
+        return Outcome.PASS;
+    }
+
+    /** The probes of one port for one listener. */
+    public final class Watch {
+        private final long number = watches++;
+        private final Target target;
+        private final Consumer<Outcome> listener;
+        private Pace pace;
+        private long nextIntervalMs;
+        private Lane lane = ordinary;
+        private long dueMs;
+        private int running;
+        private long started;
+        private long newestResult;
+
+        private Watch(Target target, Pace pace, Consumer<Outcome> listener) {
+            this.target = target;
+            this.pace = pace;
+            this.nextIntervalMs = pace.firstIntervalMs();
+            this.listener = listener;
+        }
+
+        /** Changes the pace from the next probe on. */
+        void setPace(Pace next) {
+            pace = next;
+        }
+
+        /** Ends the probes. Those that still run have no result. */
+        public void close() {
+            lane.queue.remove(this);
+            newestResult = Long.MAX_VALUE;
+        }
+
+        private void enqueue(long delayMs) {
+            lane = nextIntervalMs < pace.intervalMs() ? urgent : pace.inBackground() ? background : ordinary;
+            dueMs = loop.monotonicMs() + delayMs;
+            lane.queue.add(this);
+            lane.runLater();
+        }
+
+        private void start(Lane of) {
+            long intervalMs = Math.max(pace.firstIntervalMs(), Math.min(nextIntervalMs, pace.intervalMs()));
+            nextIntervalMs = 2 * intervalMs;
+            enqueue(intervalMs);
+            if (running == MAX_RUNNING_PER_WATCH) {
+                return;
+            }
+            long sequence = ++started;
+            running++;
+            of.running++;
+            probe(target).onSuccess(outcome -> {
+                running--;
+                of.running--;
+                of.runLater();
+                if (sequence > newestResult) {
+                    newestResult = sequence;
+                    listener.accept(outcome);
                 }
-                tickLater();
             });
         }
     }
 
-    private boolean isAnyDue() {
-        return !queue.isEmpty() && queue.element().dueMs <= loop.monotonicMs();
-    }
+    private final class Lane {
+        final NavigableSet<Watch> queue =
+                new TreeSet<>(Comparator.comparingLong((Watch one) -> one.dueMs).thenComparingLong(one -> one.number));
+        int running;
+        private int starts;
+        private long windowEndMs = Long.MIN_VALUE;
+        private long timer = -1;
+        private long timerMs = Long.MAX_VALUE;
 
-    private void probe(Address address) {
-        running++;
-        started.increment();
-        address.dueMs = loop.monotonicMs() + Math.max(address.intervalMs, address.users.endpointProbeMs());
-        address.intervalMs = Math.min(minIntervalMs, 2 * address.intervalMs);
-        connect(address.hostPort).onSuccess(outcome -> {
-            running--;
-            if (address.equals(addresses.get(address.hostPort))) {
-                Doubt.Reach before = address.reach;
-                address.reach = switch (outcome) {
-                    case PASS, WARN -> Doubt.Reach.REACHED;
-                    case REFUSED -> Doubt.Reach.REFUSED;
-                    case FAIL -> Doubt.Reach.SILENT;
-                    case INCONCLUSIVE -> Doubt.Reach.UNKNOWN;
-                };
-                queue.add(address);
-                tickLater();
-                listener.probed(address.hostPort, outcome, address.reach != before);
+        /** Only urgent probes wake the loop more than once in a window. */
+        void runLater() {
+            if (queue.isEmpty() || running >= MAX_RUNNING) {
+                return;
             }
-        });
-    }
-
-    private Future<Outcome> connect(String hostPort) {
-        if (probes == null) {
-            probes = newProbes.apply(loop);
+            boolean waits = !equals(urgent) || starts >= MAX_STARTS_PER_WINDOW;
+            long nextMs = Math.max(queue.first().dueMs, waits ? windowEndMs : Long.MIN_VALUE);
+            if (nextMs < timerMs) {
+                loop.cancel(timer);
+                timerMs = nextMs;
+                timer = loop.after(Math.max(1, nextMs - loop.monotonicMs()), this::run);
+            }
         }
-        try {
-            return probes.of(CheckDefinition.tcp(hostPort).timeout(TIMEOUT).build())
-                    .run()
-                    .map(CheckResult::outcome);
-        } catch (InvalidServiceException unusable) {
-            return Future.succeededFuture(Outcome.INCONCLUSIVE);
+
+        private void run() {
+            long nowMs = loop.monotonicMs();
+            if (nowMs >= windowEndMs) {
+                windowEndMs = nowMs + WINDOW_MS;
+                starts = 0;
+            }
+            timerMs = Long.MIN_VALUE;
+            while (starts < MAX_STARTS_PER_WINDOW
+                    && running < MAX_RUNNING
+                    && !queue.isEmpty()
+                    && queue.first().dueMs <= nowMs) {
+                starts++;
+                Objects.requireNonNull(queue.pollFirst()).start(this);
+            }
+            timerMs = Long.MAX_VALUE;
+            runLater();
         }
     }
 }

@@ -3,8 +3,7 @@ package dev.rollcall.registry.core.liveness;
 import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
 import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Failure;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.Rank;
@@ -26,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which records of one table are unconfirmed, and gives each its {@link Doubt}: the reason, and the result of its probes. A {@link
+ * Knows which records of one table are unconfirmed, and gives each its {@link Evidence}: the reason, and the result of its probes. A {@link
  * ProbeRound} keeps it up to date. Has no I/O, and is confined to one thread.
  *
  * <p>Only the lists that have {@link ProbeResults} are marked for a missing agent or for a reason of the whole table. So a service that no
@@ -45,13 +44,14 @@ public final class UnconfirmedRecords {
     private final Map<String, Map<String, Missing>> missing = new HashMap<>();
 
     private final Set<String> withSuspects = new HashSet<>();
-    private final Set<String> withGuessedAddresses = new HashSet<>();
+    /** The services of which a record says itself that it is unconfirmed. */
+    private final Set<String> withOwnReasons = new HashSet<>();
     /** The services whose marks have changed since the last {@link #takeChanged}. */
     private final Set<String> changed = new HashSet<>();
 
     private final StoredLists stored;
     /** Why the whole table is unconfirmed. */
-    private Doubt.Reason ofTable = Doubt.Reason.NONE;
+    private Evidence.Reason ofTable = Evidence.Reason.NONE;
 
     private int missingCount;
 
@@ -68,14 +68,27 @@ public final class UnconfirmedRecords {
 
     /** Whether a service has unconfirmed endpoints also while the table is current. */
     public boolean concerns(String service) {
-        return withSuspects.contains(service) || missing.containsKey(service) || hasGuessedAddresses(service);
+        return withSuspects.contains(service) || missing.containsKey(service) || hasOwnReasons(service);
     }
 
-    /** Whether a service has an instance on the bridge of a container. Only a probe can tell whether this host reaches it. */
-    public boolean hasGuessedAddresses(String service) {
-        return withGuessedAddresses.contains(service);
+    /** Returns the services that {@link #concerns} applies to, and those that are still probed. */
+    public Stream<String> concerned() {
+        return Stream.of(services(), missing.keySet(), withOwnReasons).flatMap(Set::stream);
     }
 
+    /** Whether a service has a record that is handed over, or that has a guessed address. */
+    public boolean hasOwnReasons(String service) {
+        return withOwnReasons.contains(service);
+    }
+
+    private static Evidence.Reason ownReasonOf(ServiceInstance instance) {
+        if (instance.liveness().handedOver()) {
+            return Evidence.Reason.HANDOVER;
+        }
+        return isGuessed(instance) ? Evidence.Reason.ADDRESS_GUESSED : Evidence.Reason.NONE;
+    }
+
+    /** Whether an instance is on the bridge of a container. Only a probe can tell whether this host reaches it. */
     static boolean isGuessed(ServiceInstance instance) {
         return !instance.details().attributes().seenAs().isEmpty();
     }
@@ -89,9 +102,9 @@ public final class UnconfirmedRecords {
     }
 
     public boolean isEmpty() {
-        return ofTable == Doubt.Reason.NONE
+        return ofTable == Evidence.Reason.NONE
                 && withSuspects.isEmpty()
-                && withGuessedAddresses.isEmpty()
+                && withOwnReasons.isEmpty()
                 && own.isEmpty()
                 && missing.isEmpty()
                 && results.isEmpty();
@@ -156,10 +169,8 @@ public final class UnconfirmedRecords {
     /** Returns an instance whose record has ended with its failed probe, so that it does not come back as a suspect. */
     ServiceInstance withLastFailure(ServiceInstance lost) {
         ProbeResults probed = results.get(lost.service());
-        Doubt.Reach reach = probed == null ? Doubt.Reach.UNKNOWN : probed.of(lost);
-        return reach.hasFailed()
-                ? lost.withDetails(lost.details().withDoubt(new Doubt(Doubt.Reason.LEASE_EXPIRED, reach)))
-                : lost;
+        Evidence.Finding finding = probed == null ? Evidence.Finding.UNKNOWN : probed.of(lost);
+        return finding.hasFailed() ? lost.withEvidence(new Evidence(Evidence.Reason.LEASE_EXPIRED, finding)) : lost;
     }
 
     /** Returns the stored instances whose last probe has failed. */
@@ -170,10 +181,10 @@ public final class UnconfirmedRecords {
     }
 
     /** Sets why the whole table is unconfirmed, and ends the notices whose time is over. */
-    void update(Doubt.Reason next, long nowMs) {
+    void update(Evidence.Reason next, long nowMs) {
         if (next != ofTable) {
             changed.addAll(results.keySet());
-            if (next == Doubt.Reason.NONE) {
+            if (next == Evidence.Reason.NONE) {
                 // Failures without any success may be those of a firewall, and end with the outage.
                 results.values().removeIf(probed -> !probed.hasSuccesses());
                 // A new leader extends all leases, also those of the agents that have died in the outage.
@@ -213,7 +224,7 @@ public final class UnconfirmedRecords {
     void forgetAgreed(Function<String, List<ServiceInstance>> listed) {
         own.forEach((service, byId) -> {
             // During an outage, a list that is loaded later can still have the old record.
-            if (stored.holds(service) || ofTable == Doubt.Reason.NONE) {
+            if (stored.holds(service) || ofTable == Evidence.Reason.NONE) {
                 byId.keySet()
                         .retainAll(listed.apply(service).stream()
                                 .filter(this::isOverruled)
@@ -224,43 +235,44 @@ public final class UnconfirmedRecords {
         own.values().removeIf(Map::isEmpty);
     }
 
-    /** Returns the stored instances and the suspects of a service with their doubts. */
+    /** Returns the stored instances and the suspects of a service with their evidence. */
     List<ServiceInstance> mark(String service, List<ServiceInstance> instances) {
         if (instances.stream().anyMatch(one -> one.status() == Status.SUSPECT)) {
             withSuspects.add(service);
         } else {
             withSuspects.remove(service);
         }
-        if (instances.stream().anyMatch(UnconfirmedRecords::isGuessed)) {
-            withGuessedAddresses.add(service);
+        if (instances.stream().anyMatch(one -> ownReasonOf(one) != Evidence.Reason.NONE)) {
+            withOwnReasons.add(service);
         } else {
-            withGuessedAddresses.remove(service);
+            withOwnReasons.remove(service);
         }
         boolean probed = results.containsKey(service);
         if (!probed && !withSuspects.contains(service) && !own.containsKey(service)) {
             return instances;
         }
         return instances.stream()
-                .map(one -> mark(one, probed || one.status() == Status.SUSPECT ? reasonOf(one) : Doubt.Reason.NONE))
+                .map(one -> mark(one, probed || one.status() == Status.SUSPECT ? reasonOf(one) : Evidence.Reason.NONE))
                 .toList();
     }
 
     /** Returns the copies of a site whose link is lost. Their ranks depend on that also before a client uses the service. */
     public List<ServiceInstance> ofLostLink(String service, List<ServiceInstance> copies) {
-        return ofTable == Doubt.Reason.LINK_LOST && results.containsKey(service)
+        return ofTable == Evidence.Reason.LINK_LOST && results.containsKey(service)
                 ? copies
-                : copies.stream().map(one -> mark(one, Doubt.Reason.LINK_LOST)).toList();
+                : copies.stream()
+                        .map(one -> mark(one, Evidence.Reason.LINK_LOST))
+                        .toList();
     }
 
-    /** Whether two lists differ only in doubts that change no {@link Rank}. */
+    /** Whether two lists differ only in evidence that changes no {@link Rank}. */
     public static boolean haveSameEffect(List<ServiceInstance> first, List<ServiceInstance> second) {
         IntPredicate same = at -> {
             ServiceInstance one = first.get(at);
             ServiceInstance other = second.get(at);
             return one.equals(other)
                     || (Rank.of(one, Split.NONE) == Rank.of(other, Split.NONE)
-                            && other.equals(one.withDetails(
-                                    one.details().withDoubt(other.details().doubt()))));
+                            && other.equals(one.withEvidence(other.evidence())));
         };
         return first.size() == second.size() && IntStream.range(0, first.size()).allMatch(same);
     }
@@ -268,50 +280,48 @@ public final class UnconfirmedRecords {
     /** Whether an instance gets traffic, or may get it under the rule that keeps failing ones. */
     boolean mayGetTraffic(ServiceInstance instance) {
         return instance.isEndpoint()
-                || (instance.details().failure() != Failure.NONE
+                || (instance.liveness().portOpen()
                         && stored.rules(instance.service()).protectBelow() > 0);
     }
 
     /** Returns why the record of an instance is unconfirmed. */
-    Doubt.Reason reasonOf(ServiceInstance instance) {
+    Evidence.Reason reasonOf(ServiceInstance instance) {
         if (instance.status() == Status.SUSPECT) {
-            boolean lostLink = ofTable == Doubt.Reason.LINK_LOST && results.containsKey(instance.service());
-            return lostLink ? Doubt.Reason.LINK_LOST : Doubt.Reason.LEASE_EXPIRED;
+            boolean lostLink = ofTable == Evidence.Reason.LINK_LOST && results.containsKey(instance.service());
+            return lostLink ? Evidence.Reason.LINK_LOST : Evidence.Reason.LEASE_EXPIRED;
         }
         Missing notice = missing.getOrDefault(instance.service(), Map.of()).get(instance.id());
         boolean isMissing = notice != null && notice.agent().equals(instance.agent());
-        if (ofTable != Doubt.Reason.NONE) {
+        if (ofTable != Evidence.Reason.NONE) {
             return ofTable;
         }
-        return isMissing
-                ? Doubt.Reason.AGENT_MISSING
-                : isGuessed(instance) ? Doubt.Reason.ADDRESS_GUESSED : Doubt.Reason.NONE;
+        return isMissing && !instance.liveness().handedOver() ? Evidence.Reason.AGENT_MISSING : ownReasonOf(instance);
     }
 
-    private ServiceInstance mark(ServiceInstance listed, Doubt.Reason why) {
+    private ServiceInstance mark(ServiceInstance listed, Evidence.Reason why) {
         if (isOverruled(listed)) {
             ServiceInstance latest = Objects.requireNonNull(ownLike(listed));
             InstanceDetails details = listed.details()
                     .withChecks(latest.details().checks())
                     .withReason(latest.details().reason())
-                    .withFailure(latest.details().failure())
-                    .withDoubt(new Doubt(Doubt.Reason.OWN_CHECK, Doubt.Reach.UNKNOWN));
+                    .withLiveness(
+                            listed.liveness().withPortOpen(latest.liveness().portOpen()));
             return listed.toBuilder()
                     .status(latest.status())
                     .tags(latest.tags())
                     .details(details)
+                    .evidence(new Evidence(Evidence.Reason.OWN_CHECK, Evidence.Finding.UNKNOWN))
                     .build();
         }
-        if (why == Doubt.Reason.NONE || !mayGetTraffic(listed)) {
+        if (why == Evidence.Reason.NONE || !mayGetTraffic(listed)) {
             return listed;
         }
         ProbeResults probed = results.get(listed.service());
-        Doubt doubt = new Doubt(why, probed == null ? listed.details().doubt().reach() : probed.of(listed));
+        Evidence evidence = new Evidence(why, probed == null ? listed.evidence().finding() : probed.of(listed));
         // A guess is right on most networks, so it is shown only where it is wrong.
-        boolean harmless = why == Doubt.Reason.ADDRESS_GUESSED && !doubt.reach().hasFailed();
-        return harmless || doubt.equals(listed.details().doubt())
-                ? listed
-                : listed.withDetails(listed.details().withDoubt(doubt));
+        boolean harmless =
+                why == Evidence.Reason.ADDRESS_GUESSED && !evidence.finding().hasFailed();
+        return harmless ? listed : listed.withEvidence(evidence);
     }
 
     private @Nullable ServiceInstance ownLike(ServiceInstance listed) {
@@ -330,7 +340,7 @@ public final class UnconfirmedRecords {
                 ? latest.status() == Status.CRITICAL || latest.status() == Status.DRAINING
                 : latest.status() != listed.status()
                         || !latest.tags().equals(listed.tags())
-                        || latest.details().failure() != listed.details().failure();
+                        || latest.liveness().portOpen() != listed.liveness().portOpen();
         return isOwn && differs;
     }
 }

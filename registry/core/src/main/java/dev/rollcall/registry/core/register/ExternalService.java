@@ -11,8 +11,6 @@ import dev.rollcall.registry.model.CheckSummary;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.model.DefinitionJson;
-import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -21,6 +19,7 @@ import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -243,8 +242,8 @@ public record ExternalService(
         ServiceInstance tagged = CheckTags.apply(
                 ServiceInstance.of(definition, status, new AgentIdentity(node, 0)),
                 tag -> stored != null && CheckTags.continues(stored, definition, tag));
-        boolean stillFails =
-                stored != null && status == Status.CRITICAL && stored.hostPort().equals(tagged.hostPort());
+        Liveness liveness =
+                stored != null && stored.hostPort().equals(tagged.hostPort()) ? stored.liveness() : Liveness.NONE;
         ServiceInstance full = earlier.override()
                 .applyTo(tagged.withDetails(new InstanceDetails(
                         stored != null && stored.status() == status ? earlier.reason() : "",
@@ -255,8 +254,7 @@ public record ExternalService(
                         InstanceOverride.NONE,
                         InstanceOrigin.EXTERNAL,
                         host.encoded(),
-                        Doubt.NONE,
-                        stillFails ? earlier.failure() : Failure.NONE)));
+                        liveness.withPortOpen(liveness.portOpen() && status == Status.CRITICAL))));
         return WarmUp.atStep(full, WarmUp.stepAfter(stored, full.port(), full.address()));
     }
 }

@@ -16,12 +16,10 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -474,7 +472,7 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (record != null
                 && own != null
                 && own.status() != Status.DRAINING
-                && (lease() != null || InstanceRecord.isHandedOver(record.value()))) {
+                && (lease() != null || own.liveness().handedOver())) {
             return write(desired.instance(agent), null, record.lease()).compose(drained -> step());
         }
         desired.modes().drainRecorded(0);
@@ -568,22 +566,23 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (stored == null && shared.isExternal()) {
             desired.foundDeleted();
         } else if (stored != null && shared.isExternal() && owns(stored)) {
-            desired.found(stored, false);
+            desired.found(stored);
         } else if (stored != null && !shared.isExternal()) {
             if (agent.id().equals(stored.agent().id())) {
-                boolean handedOver = InstanceRecord.isHandedOver(
-                        Objects.requireNonNull(keys.instance().pair()).value());
+                boolean handedOver = stored.liveness().handedOver();
                 earlierRun = handedOver ? EarlierRun.HANDED_OVER : EarlierRun.ENDED;
-                desired.found(stored, handedOver);
+                desired.found(stored);
             }
             agent = agent.after(stored.agent());
         }
     }
 
     private Future<Void> write(ServiceInstance instance, @Nullable SharedLease lease, long leaseId) {
-        JsonObject json = InstanceRecord.encode(instance);
+
         boolean handingOver = !shared.isExternal() && leaseId == shared.leases().handoverLease();
-        String record = asStored((handingOver ? InstanceRecord.handedOver(json) : json).encode());
+        String record = asStored(
+                InstanceRecord.encode(instance.withLiveness(instance.liveness().withHandover(handingOver)))
+                        .encode());
         // gRPC clients would connect to port 0.
         String endpoint = instance.isEndpoint() && instance.port() != 0
                 ? asStored(InstanceRecord.encodeEndpoint(instance).encode())

@@ -71,6 +71,7 @@ public final class LocalServices {
                 new WatchStarts(loop),
                 new TxnBatches(loop, store),
                 newProbes.apply(loop),
+                review,
                 agent,
                 new HostAddresses(),
                 new AgentUser(),
@@ -286,6 +287,7 @@ public final class LocalServices {
                 .compose(ignored -> Future.join(
                         registrations.all().stream().map(OwnedInstance::stop).toList()))
                 .eventually(node::stop)
+                .andThen(stopped -> review.prober().close())
                 .eventually(shared.probes()::close)
                 .eventually(saves::close)
                 .<Void>mapEmpty()

@@ -8,16 +8,16 @@ import dev.rollcall.registry.core.register.InstanceModes.Drain;
 import dev.rollcall.registry.core.register.InstanceReconciler.Goal;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
+import dev.rollcall.registry.core.table.TableReview;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTags;
 import dev.rollcall.registry.model.DnsLabel;
-import dev.rollcall.registry.model.Doubt;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
+import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -49,7 +49,7 @@ final class OwnedInstance {
     private final InstanceModes modes;
     private final HealthChecks checks;
     private final CriticalTimer criticalTimer;
-    private final PortWatch portWatch;
+    private final InstanceProcess process;
     private final WarmUpSteps warmUp;
     private final InstanceReconciler reconciler;
     /** The definition as configured or registered. */
@@ -68,8 +68,6 @@ final class OwnedInstance {
     private long heapBytes;
     private NodeHealth node = NodeHealth.NONE;
 
-    /** Null until the process of the instance connects. */
-    private @Nullable CrashDetector crashDetector;
     /** Statuses of the TTL checks when the owner was last told. */
     private List<Status> reportedStatuses = List.of();
 
@@ -117,7 +115,7 @@ final class OwnedInstance {
         /** The store had a record with the name of this agent: that of an earlier run, or of another agent with this name. */
         default void foundOwnName() {}
 
-        /** See {@link dev.rollcall.registry.core.table.TableReview#overrule}. */
+        /** See {@link TableReview#overrule}. */
         default void overrule(ServiceInstance latest, boolean written) {}
     }
 
@@ -136,6 +134,7 @@ final class OwnedInstance {
             WatchStarts watchStarts,
             TxnBatches batches,
             Probes probes,
+            TableReview review,
             AgentIdentity agent,
             HostAddresses addresses,
             AgentUser user,
@@ -152,6 +151,7 @@ final class OwnedInstance {
                     watchStarts,
                     batches,
                     probes,
+                    review,
                     node,
                     ofNode,
                     user,
@@ -186,7 +186,7 @@ final class OwnedInstance {
         this.checks = new HealthChecks(shared.loop(), shared.probes(), this::statusChanged);
         Runnable onExpired = () -> shared.owner().criticalTooLong(this);
         this.criticalTimer = new CriticalTimer(shared.loop(), shared.store(), CriticalTimer.MIN_MS, onExpired);
-        this.portWatch = new PortWatch(shared, checks, () -> reconciler().reconcile());
+        this.process = new InstanceProcess(shared, this, checks, this::processChanged);
         this.warmUp = new WarmUpSteps(shared.loop(), () -> {
             saveWarmUp();
             reconciler().reconcile();
@@ -334,6 +334,9 @@ final class OwnedInstance {
                 ? declared
                 : declared.toBuilder().id(distinctId).build();
         ServiceDefinition updated = shared.addresses().complete(named);
+        if (updated == null) {
+            process.moveTo(null);
+        }
         if (state == State.STOPPED || updated == null) {
             return;
         }
@@ -348,9 +351,7 @@ final class OwnedInstance {
             }
             boolean otherEndpoint = moved || updated.port() != definition.port();
             Set<Status> keepTraffic = keepTraffic(otherEndpoint);
-            if (otherEndpoint) {
-                portWatch.end();
-            }
+
             // The process of an agent's instance stays when its host gets another address.
             if (isStarted() && (shared.isExternal() ? otherEndpoint : updated.port() != definition.port())) {
                 resetWarmUp();
@@ -359,15 +360,15 @@ final class OwnedInstance {
             reconciler.logNext();
             checks.define(name(), updated.checks(), keepTraffic);
         }
+        process.moveTo(
+                definition.port() == 0 ? null : new HostPort(String.valueOf(definition.address()), definition.port()));
         if (!isStarted()) {
             boolean isNew = state == State.NEW;
             state = State.RUNNING;
             checks.start();
             reconciler.start(isNew);
         }
-        if (crashDetector != null) {
-            crashDetector.refresh();
-        }
+
         statusChanged();
     }
 
@@ -393,9 +394,12 @@ final class OwnedInstance {
             state = State.RUNNING;
         }
         updateCriticalTimer();
-        updatePortWatch();
+        process.update(node.worst(checks.status()), goal() == Goal.PRESENT);
         if (checks.failedByService()) {
-            resetWarmUp();
+            // An instance that keeps its traffic stays as warm as it is.
+            if (!process.mayBeKept()) {
+                resetWarmUp();
+            }
         } else if (isStarted() && !hasWarmUp() && status().getsTraffic()) {
             // A warm-up that a later definition adds applies from the next recovery.
             warmUp.catchUp(WarmUp.DONE);
@@ -403,7 +407,13 @@ final class OwnedInstance {
         reconciler.reconcile();
     }
 
-    private boolean hasWarmUp() {
+    private void processChanged() {
+        if (state != State.STOPPED) {
+            statusChanged();
+        }
+    }
+
+    boolean hasWarmUp() {
         return declared.attributes().warmUp().isSet();
     }
 
@@ -434,19 +444,9 @@ final class OwnedInstance {
         }
     }
 
-    private void updatePortWatch() {
-        boolean inMaintenance = node.state().checks().stream().anyMatch(NodeState.Check::isMaintenance);
-        if (state == State.RUNNING && definition.port() != 0 && !inMaintenance) {
-            HostPort endpoint = new HostPort(String.valueOf(definition.address()), definition.port());
-            portWatch.update(endpoint, status(), goal() == Goal.PRESENT);
-        } else if (state != State.STOPPED) {
-            portWatch.end();
-        }
-    }
-
-    /** Completes when the next record may be written, see {@link PortWatch#firstResult}. */
-    Future<Void> readyToWrite() {
-        return portWatch.firstResult();
+    /** Completes when the next record may be written, see {@link InstanceProcess#firstResult}. */
+    Future<?> readyToWrite() {
+        return process.firstResult();
     }
 
     /** The time does not run in maintenance mode, because the operator knows that the instance is not healthy. */
@@ -464,7 +464,7 @@ final class OwnedInstance {
     void withdraw() {
         enter(State.WITHDRAWN, State.RUNNING, State.WITHDRAWN);
         LOG.warn("{}: deregistered until it is healthy, critical for too long: {}", name(), checks.reason());
-        portWatch.end();
+        process.forgetPass();
         modes.drainRecorded(0);
         reconciler.reconcile();
     }
@@ -499,10 +499,7 @@ final class OwnedInstance {
         if (state == State.STOPPED) {
             throw new RequestFailedException(RequestFailedException.Kind.UNAVAILABLE, "the agent stops: try again");
         }
-        if (crashDetector == null) {
-            crashDetector = new CrashDetector(shared, this);
-        }
-        Runnable closed = crashDetector.connect(disconnect);
+        Runnable closed = process.connect(disconnect);
         checks.processAnnounced();
         return closed;
     }
@@ -513,11 +510,9 @@ final class OwnedInstance {
         modes.close();
         checks.stop();
         criticalTimer.close();
-        portWatch.close();
+        process.close();
         warmUp.pause();
-        if (crashDetector != null) {
-            crashDetector.close();
-        }
+
         return reconciler.stop();
     }
 
@@ -575,9 +570,15 @@ final class OwnedInstance {
                         InstanceOverride.NONE,
                         shared.origin(),
                         node.encoded(),
-                        Doubt.NONE,
-                        status == Status.CRITICAL && portWatch.isOpen() ? Failure.PORT_OPEN : Failure.NONE));
+                        new Liveness(
+                                process.speaks(),
+                                status == Status.CRITICAL && process.serves() && !isNodeInMaintenance(),
+                                false)));
         return modes.override().isEmpty() ? own : modes.override().applyTo(own);
+    }
+
+    private boolean isNodeInMaintenance() {
+        return node.state().checks().stream().anyMatch(NodeState.Check::isMaintenance);
     }
 
     private String checkReason(boolean withOutput) {
@@ -603,16 +604,17 @@ final class OwnedInstance {
     }
 
     /** The store has this record of an earlier run of the agent, which may have ended with a {@link Handover}. */
-    void found(ServiceInstance earlier, boolean handedOver) {
+    void found(ServiceInstance earlier) {
+        boolean handedOver = earlier.liveness().handedOver();
         boolean external = shared.isExternal();
         boolean continues =
                 !isSuccessor && earlier.address().equals(definition.address()) && earlier.port() == definition.port();
-        boolean portOpen = continues && earlier.details().failure() != Failure.NONE;
+        boolean portOpen = continues && earlier.liveness().portOpen();
         if (external || handedOver || portOpen) {
             checks.takeOver(earlier.details().checks());
         }
         if (portOpen || (continues && (external || handedOver) && earlier.isEndpoint())) {
-            portWatch.takeOver(portOpen);
+            process.takeOver(portOpen);
         }
         if (continues) {
             warmUp.resume(WarmUp.stepAfter(earlier, definition.port(), definition.address()));

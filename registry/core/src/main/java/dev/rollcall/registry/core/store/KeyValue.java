@@ -170,8 +170,12 @@ public interface KeyValue {
      */
     Future<Long> renew(long leaseId);
 
-    /** Whether a lease exists. Does not renew it. */
-    Future<Boolean> leaseExists(long leaseId);
+    /** Returns the whole seconds until a lease ends; at most 0 if it does not exist, or is being revoked. Does not renew it. */
+    Future<Long> remainingSeconds(long leaseId);
+
+    default Future<Boolean> leaseExists(long leaseId) {
+        return remainingSeconds(leaseId).map(seconds -> seconds > 0);
+    }
 
     /** Returns the keys that are attached to a lease; none if it does not exist. */
     Future<List<String>> leaseKeys(long leaseId);

@@ -18,6 +18,11 @@ public final class AllServices {
         return table.snapshot();
     }
 
+    /** Notes that a client reads all services, so that their unconfirmed endpoints are probed. */
+    public void noteUse() {
+        table.uses().noteListOfAll();
+    }
+
     /** Returns how current and how complete the snapshots are. */
     public TableStatus status() {
         return table.status();

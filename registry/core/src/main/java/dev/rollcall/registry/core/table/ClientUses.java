@@ -6,7 +6,6 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * The services that the clients of this agent have looked up or followed in the last hour. Thread-safe.
@@ -29,6 +28,19 @@ public final class ClientUses {
     private final LongSupplier clockMs;
     private volatile long watchedUntilMs = Long.MIN_VALUE;
     private volatile long catalogUntilMs = Long.MIN_VALUE;
+    private volatile long listedUntilMs = Long.MIN_VALUE;
+
+    /** How clients have used a service in the last minute. */
+    enum Use {
+        NONE,
+        /** They read a list of all services, and never say which of them they call. */
+        LISTED,
+        NAMED;
+
+        Use or(Use other) {
+            return compareTo(other) >= 0 ? this : other;
+        }
+    }
 
     ClientUses(LongSupplier clockMs) {
         this.clockMs = clockMs;
@@ -87,8 +99,17 @@ public final class ClientUses {
         uses.advance(nowMs);
     }
 
-    Stream<String> since(long timeMs) {
-        return Stream.concat(uses.since(timeMs), watched().stream());
+    /** Notes that a client has read a list of all services, in any API. */
+    void noteListOfAll() {
+        listedUntilMs = clockMs.getAsLong() + TableModel.LOOKUP_MEMORY_MS;
+    }
+
+    Use of(String service) {
+        long nowMs = clockMs.getAsLong();
+        if (uses.isUsedSince(service, hasHealthWatch() ? Long.MIN_VALUE : nowMs - TableModel.LOOKUP_MEMORY_MS)) {
+            return Use.NAMED;
+        }
+        return hasHealthWatch() || nowMs < listedUntilMs ? Use.LISTED : Use.NONE;
     }
 
     /** @param followed services with a subscriber; those that a client has subscribed to stay in use */

@@ -24,7 +24,6 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,23 +71,17 @@ public final class EndpointTable implements Lookup {
     /** Creates a table, which does nothing before {@link #start}. */
     public static EndpointTable of(
             Protection mode, EventLoop loop, KeyValue store, Function<EventLoop, Probes> newProbes) {
-        EndpointTable table =
-                new EndpointTable(loop, store, mode == Protection.OFF ? null : newProbes, Prober.INTERVAL_MS);
-        if (mode == Protection.ALWAYS) {
-            table.protection.protectAlways();
-        }
-        return table;
+        return new EndpointTable(mode, loop, store, new Prober(loop, newProbes), Prober.INTERVAL_MS);
     }
 
-    /**
-     * @param newProbes null for a table without protection
-     * @param probeIntervalMs time between two probes of an endpoint
-     */
-    EndpointTable(
-            EventLoop loop, KeyValue store, @Nullable Function<EventLoop, Probes> newProbes, long probeIntervalMs) {
+    /** @param probeIntervalMs time between two probes of an endpoint */
+    EndpointTable(Protection mode, EventLoop loop, KeyValue store, Prober prober, long probeIntervalMs) {
         this.loop = loop;
         this.store = store;
-        this.protection = new MassLossProtection(newProbes == null ? 0 : MassLossProtection.MAX_LOSSES);
+        this.protection = new MassLossProtection(mode == Protection.OFF ? 0 : MassLossProtection.MAX_LOSSES);
+        if (mode == Protection.ALWAYS) {
+            protection.protectAlways();
+        }
         this.model = new TableModel(protection, loop::monotonicMs);
         this.topics = new UpdateNotifier(loop, this::heldView);
         this.uses = new ClientUses(loop::monotonicMs);
@@ -96,18 +89,21 @@ public final class EndpointTable implements Lookup {
         this.status = new TableStatus(model, this::scope, ready.future());
         this.all = new AllServices(this);
         this.barrier = new ReadBarrier(this);
-        this.review = new TableReview(this, protection, newProbes, probeIntervalMs);
+        this.review = new TableReview(this, protection, prober, probeIntervalMs);
         this.scope = new TableScope(new Following(loop, store, lists, readers), null);
         this.omissions = new OmissionWatch(loop, lists, () -> scope.relist());
         this.keeper = new SuspectKeeper(loop, store, model.corrections, this::suspectsChanged, review::runSoon);
         this.suspects = new Suspects(this, keeper);
         this.sites = new Sites(this, topics);
+        model.onFirstList = suspects::firstListed;
     }
 
     private @Nullable ServiceView heldView(String topic) {
         TableSnapshot snapshot = model.snapshot();
         boolean held = topic.equals(UpdateNotifier.ALL) || snapshot.holds(topic);
-        return held && !sites.awaitsCopies(snapshot.view(topic)) ? snapshot.service(topic) : null;
+        return held && !suspects.isRestoring(topic) && !sites.awaitsCopies(snapshot.view(topic))
+                ? snapshot.service(topic)
+                : null;
     }
 
     public TableStatus status() {
@@ -273,7 +269,9 @@ public final class EndpointTable implements Lookup {
         }
         TableSnapshot snapshot = snapshot();
         // A table of all services is incomplete for a moment before it holds single ones.
-        if (snapshot.holdsAll() ? !snapshot.isIncomplete() || !scope.isOnDemand() : snapshot.holds(service)) {
+        if (snapshot.holdsAll()
+                ? !snapshot.isIncomplete() || !scope.isOnDemand()
+                : snapshot.holds(service) && !suspects.isRestoring(service)) {
             Found found = snapshot.find(service);
             if (!snapshot.holdsAll() || found.view().exists()) {
                 scope.touch(service);
@@ -285,7 +283,9 @@ public final class EndpointTable implements Lookup {
             return Future.failedFuture(
                     new NotLoadedException("further services", MAX_FIRST_LOOKUPS + " lookups wait for the store"));
         }
-        return loop.call(() -> scope.load(service).map(loaded -> snapshot().find(service)))
+        return loop.call(() -> scope.load(service)
+                        .compose(listed -> suspects.restored(service))
+                        .map(loaded -> snapshot().find(service)))
                 .andThen(ended -> firstLookups.decrementAndGet())
                 .compose(sites::withCopies);
     }
@@ -341,9 +341,15 @@ public final class EndpointTable implements Lookup {
         return onChange != null;
     }
 
-    /** Returns the services that have subscribers or a health watch, or that clients have looked up in the last minute. */
-    Stream<String> used() {
-        return Stream.concat(topics.names().stream(), uses.since(loop.monotonicMs() - TableModel.LOOKUP_MEMORY_MS));
+    ClientUses.Use useOf(String service) {
+        return topics.hasSubscribers(service) && !service.equals(UpdateNotifier.ALL)
+                ? ClientUses.Use.NAMED
+                : uses.of(service);
+    }
+
+    /** Sends the lists that subscribers have waited for, if they are complete now. */
+    void resumeSubscribers() {
+        topics.resume();
     }
 
     void suspectsChanged() {
@@ -376,6 +382,9 @@ public final class EndpointTable implements Lookup {
     }
 
     private final class Readers implements Following.Readers {
+        /** Completes when the first lists have the copies and the suspects that they need. */
+        private @Nullable Future<?> completed;
+
         @Override
         public Set<String> subscribed() {
             return topics.names();
@@ -417,7 +426,7 @@ public final class EndpointTable implements Lookup {
             publish(services, reset);
             keeper.follow();
             if (model.corrections.takeReappeared()
-                    || services.stream().anyMatch(model.corrections.unconfirmed()::hasGuessedAddresses)) {
+                    || services.stream().anyMatch(model.corrections.unconfirmed()::hasOwnReasons)) {
                 review.runSoon();
             }
             omissions.changed();
@@ -427,7 +436,10 @@ public final class EndpointTable implements Lookup {
         @Override
         public void loaded() {
             sites.review();
-            (status.ready().succeeded() ? status.ready() : sites.loaded()).onSuccess(copies -> {
+            if (completed == null) {
+                completed = Future.join(sites.loaded(), suspects.restoreAll());
+            }
+            completed.onSuccess(copies -> {
                 ready.tryComplete();
                 topics.changedAny();
                 sites.loadCopies(topics.names());

@@ -1,6 +1,5 @@
 package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.model.Failure;
 import java.util.HashMap;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -35,7 +34,7 @@ final class FailingServices {
 
     private static boolean isEmptied(ServiceView view) {
         return view.routed().endpoints().isEmpty()
-                && view.instances().stream().anyMatch(one -> one.details().failure() == Failure.PORT_OPEN);
+                && view.instances().stream().anyMatch(one -> one.liveness().portOpen());
     }
 
     private boolean isDue(String line, long nowMs) {

@@ -4,7 +4,6 @@ import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.core.table.ranks.Ranks;
 import dev.rollcall.registry.core.table.ranks.SiteMerge;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
@@ -173,9 +172,7 @@ public record ServiceView(
     long kept() {
         return rules.protectBelow() == 0
                 ? 0
-                : instances.stream()
-                        .filter(one -> one.details().failure() == Failure.KEPT)
-                        .count();
+                : instances.stream().filter(one -> one.evidence().kept()).count();
     }
 
     CorrectedList list() {

@@ -9,7 +9,7 @@ import dev.rollcall.registry.core.table.ranks.Failovers;
 import dev.rollcall.registry.core.table.ranks.Ranks;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.core.table.records.StoredLists;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
@@ -201,7 +201,8 @@ public final class Sites {
     EndpointTable open(String site) {
         if (!closed && !tables.containsKey(site) && local.directory().links().containsKey(site)) {
             KeyValue copies = new MovedPrefix(local.store, InstanceRecord.INSTANCES, SiteCopy.prefix(site));
-            EndpointTable table = new EndpointTable(loop, copies, null, 0);
+            EndpointTable table = new EndpointTable(
+                    Protection.OFF, loop, copies, local.review().prober(), 0);
             table.withMaxBytes(bytesPerSite()).onDemand(scope);
             table.ofSite(
                     site,
@@ -244,14 +245,14 @@ public final class Sites {
     }
 
     /** Returns the tables of the copies, given the reason for which the local one is unconfirmed. */
-    List<TableReview.Reviewed> reviewed(Doubt.Reason ofLocal) {
+    List<TableReview.Reviewed> reviewed(Evidence.Reason ofLocal) {
         List<TableReview.Reviewed> sources = new ArrayList<>();
         tables.forEach((site, table) -> {
             Predicate<String> mayFailOver =
                     name -> ruleOf(model.snapshot().view(name)).to().contains(site);
-            Doubt.Reason reason = isLost(site) ? Doubt.Reason.LINK_LOST : ofLocal;
+            Evidence.Reason reason = isLost(site) ? Evidence.Reason.LINK_LOST : ofLocal;
             sources.add(TableReview.Reviewed.of(
-                    site, table, reason, () -> local.used().filter(mayFailOver)));
+                    site, table, reason, name -> mayFailOver.test(name) ? local.useOf(name) : ClientUses.Use.NONE));
         });
         return sources;
     }

@@ -42,6 +42,7 @@ public final class StandaloneTable {
 
     public void close() {
         table.close();
+        table.loop.run(table.review().prober()::close);
     }
 
     public Lookup lookup() {

@@ -4,11 +4,15 @@ import dev.rollcall.registry.core.liveness.LossConfirmation;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.liveness.SuspectKeeper;
 import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Adds and removes the lost instances that a table keeps as {@link Status#SUSPECT}. Thread-safe, except for {@link #addLosses}. */
 public final class Suspects {
@@ -17,9 +21,14 @@ public final class Suspects {
 
     private static final long CONFIRM_TIMEOUT_MS = 5_000;
 
+    /** With the first list, it stays within the 5 s that resolvers wait. */
+    private static final long RESTORE_MS = 3_000;
+
     private final EndpointTable table;
     private final EventLoop loop;
     private final SuspectKeeper keeper;
+    private final Map<String, Future<?>> restoring = new ConcurrentHashMap<>();
+    private volatile @Nullable Function<@Nullable String, Future<?>> source;
 
     Suspects(EndpointTable table, SuspectKeeper keeper) {
         this.table = table;
@@ -58,12 +67,53 @@ public final class Suspects {
      *
      * @param lost the instances, with the time since their loss in milliseconds
      */
-    public void restoreLosses(String service, Map<ServiceInstance, Long> lost) {
-        loop.run(() -> {
+    public Future<Void> restoreLosses(String service, Map<ServiceInstance, Long> lost) {
+        return loop.call(() -> {
             if (table.snapshot().service(service).endpoints().isEmpty()) {
                 addLosses(service, lost);
             }
+            return Future.succeededFuture();
         });
+    }
+
+    /**
+     * Makes the first list of a service without endpoints wait for the suspects that other agents have. Call it before the start of the table.
+     *
+     * @param restore calls {@link #restoreLosses} for a service, or for all that the table holds if it gets null
+     */
+    public void restoreWith(Function<@Nullable String, Future<?>> restore) {
+        source = restore;
+    }
+
+    /** Completes when the first lists of the table have their suspects. Never fails. */
+    Future<?> restoreAll() {
+        return source == null ? Future.succeededFuture() : limited(source.apply(null));
+    }
+
+    /** The table begins to hold a single service, which has no endpoints. */
+    void firstListed(String service) {
+        if (source != null && table.status().ready().succeeded() && !service.equals(StoredLists.DIRECTORY)) {
+            Future<?> restored = limited(source.apply(service));
+            restoring.put(service, restored);
+            restored.onComplete(ended -> {
+                restoring.remove(service, restored);
+                table.resumeSubscribers();
+            });
+        }
+    }
+
+    private Future<?> limited(Future<?> restored) {
+        return loop.withTimeout(RESTORE_MS, restored).otherwiseEmpty();
+    }
+
+    /** Whether a service may be empty only because its suspects are not known yet. */
+    boolean isRestoring(String service) {
+        return !restoring.isEmpty() && restoring.containsKey(service);
+    }
+
+    /** Completes when {@link #isRestoring} has ended. Call it on the table's loop. */
+    Future<?> restored(String service) {
+        return restoring.getOrDefault(service, Future.succeededFuture());
     }
 
     /** Like {@link #restoreLosses}, on the table's loop, and also for a service with endpoints. */

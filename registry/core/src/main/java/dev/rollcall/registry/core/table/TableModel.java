@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -30,6 +31,9 @@ final class TableModel implements ListListener {
 
     /** When each service with suspects was last looked up. */
     private final Map<String, Long> lookups = new ConcurrentHashMap<>();
+
+    /** Runs before the first list of a single service is published, if it has no endpoints. */
+    Consumer<String> onFirstList = service -> {};
 
     private Ranking ranking = ServiceView::ranked;
     private volatile StoredLists.Usage usage = new StoredLists.Usage(0, 0, 0, null);
@@ -99,6 +103,13 @@ final class TableModel implements ListListener {
         // The revisions of earlier deletions are unknown, so a first list has its own revision as its index.
         long index = known ? lastWrite : Math.max(revision, views.evictedIndex() + 1);
         boolean replaced = replace(service, index, revision, known ? nextIndex() : 0);
+        if (!known
+                && views.byName()
+                        .getOrDefault(service, snapshot.view(service))
+                        .endpoints()
+                        .isEmpty()) {
+            onFirstList.accept(service);
+        }
         Set<String> changed = changed(others, Map.of());
         if (replaced || !known) {
             changed.add(service);

@@ -1,24 +1,23 @@
 package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.core.checks.CheckResult.Outcome;
-import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.core.liveness.Corrections;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.liveness.ProbeRound;
 import dev.rollcall.registry.core.liveness.Prober;
 import dev.rollcall.registry.core.liveness.UnconfirmedRecords;
 import dev.rollcall.registry.core.table.records.Freshness;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.storage.api.pacing.Crowd;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,12 +36,12 @@ public final class TableReview {
 
     private static final long MAX_BATCH_MS = 100;
 
-    private final DoubtReport report = new DoubtReport();
+    private final EvidenceReport report = new EvidenceReport();
 
     private final EndpointTable local;
     private final MassLossProtection protection;
     private final EventLoop loop;
-    private final @Nullable Prober prober;
+    private final Prober prober;
     private final @Nullable ProbeRound round;
     private volatile long assumedFleetSize;
     private long agents;
@@ -56,20 +55,22 @@ public final class TableReview {
      * @param site empty for the local table
      */
     record Reviewed(String site, EndpointTable table, ProbeRound.Source source) {
-        /** @param alsoUsed the services that are used in other ways than {@link EndpointTable#used} */
-        static Reviewed of(String site, EndpointTable table, Doubt.Reason reason, Supplier<Stream<String>> alsoUsed) {
+        /** @param alsoUsed whether a service is used in another way than through this table */
+        static Reviewed of(
+                String site, EndpointTable table, Evidence.Reason reason, Function<String, ClientUses.Use> alsoUsed) {
             Corrections corrections = table.model.corrections;
-            UnconfirmedRecords records = corrections.unconfirmed();
-            boolean confirmed = reason == Doubt.Reason.NONE;
+            boolean confirmed = reason == Evidence.Reason.NONE;
             // What the end of an outage leaves unconfirmed is decided after this, and has results.
-            Set<String> probed = records.services();
-            Set<String> used = confirmed && records.isEmpty()
-                    ? Set.of()
-                    : Stream.concat(table.used(), alsoUsed.get())
-                            .filter(service -> !confirmed || records.concerns(service) || probed.contains(service))
-                            .collect(Collectors.toSet());
+            Stream<String> candidates =
+                    confirmed ? corrections.unconfirmed().concerned() : table.snapshot().names().stream();
+            Map<String, ClientUses.Use> used = new HashMap<>();
+            candidates.forEach(service -> used.put(service, table.useOf(service).or(alsoUsed.apply(service))));
+            used.values().removeIf(ClientUses.Use.NONE::equals);
+            Predicate<String> named = service -> used.get(service) == ClientUses.Use.NAMED;
             return new Reviewed(
-                    site, table, new ProbeRound.Source(corrections, reason, confirmed ? 0 : table.ageMs(), used));
+                    site,
+                    table,
+                    new ProbeRound.Source(corrections, reason, confirmed ? 0 : table.ageMs(), used.keySet(), named));
         }
 
         UnconfirmedRecords records() {
@@ -77,17 +78,25 @@ public final class TableReview {
         }
     }
 
-    /** @param newProbes null if nothing may be probed */
-    TableReview(
-            EndpointTable local,
-            MassLossProtection protection,
-            @Nullable Function<EventLoop, Probes> newProbes,
-            long probeIntervalMs) {
+    /** @param probeIntervalMs time between two probes of an endpoint */
+    TableReview(EndpointTable local, MassLossProtection protection, Prober prober, long probeIntervalMs) {
         this.local = local;
         this.protection = protection;
         this.loop = local.loop;
-        this.prober = newProbes == null ? null : new Prober(loop, newProbes, probeIntervalMs, this::probed);
-        this.round = prober == null ? null : new ProbeRound(prober, loop.random());
+        this.prober = prober;
+        this.round =
+                protection.isEnabled() ? new ProbeRound(prober, loop.random(), probeIntervalMs, this::probed) : null;
+    }
+
+    /** Returns the rules of a service; null if the table does not hold it. */
+    public @Nullable ServiceRules rulesOf(String service) {
+        TableSnapshot snapshot = local.snapshot();
+        return snapshot.holds(service) ? snapshot.view(service).rules() : null;
+    }
+
+    /** Returns the prober of this agent, which the writers of its records use too. */
+    public Prober prober() {
+        return prober;
     }
 
     /**
@@ -114,13 +123,13 @@ public final class TableReview {
         }
     }
 
-    public DoubtReport doubts() {
+    public EvidenceReport report() {
         return report;
     }
 
-    /** Returns how many probes of unconfirmed endpoints this table has begun. */
+    /** Returns how many probes of unconfirmed endpoints this table has made. */
     public long probes() {
-        return prober == null ? 0 : prober.started();
+        return round == null ? 0 : round.probes();
     }
 
     /** Returns an estimate of the number of agents, which paces the probes. */
@@ -140,7 +149,7 @@ public final class TableReview {
 
     /** Asks the store for its notices of missing agents, unless no probe could follow them. */
     void start() {
-        if (prober != null && !closed && !local.isOfAnotherSite()) {
+        if (round != null && !closed && !local.isOfAnotherSite()) {
             local.store.onMissingAgents((keys, missing) -> loop.run(() -> agentsMissing(keys, missing)));
         }
     }
@@ -155,14 +164,14 @@ public final class TableReview {
     }
 
     void runSoon() {
-        runWithin(Math.min(MAX_BATCH_MS, MIN_BATCH_MS + (prober == null ? 0 : prober.addresses())));
+        runWithin(Math.min(MAX_BATCH_MS, MIN_BATCH_MS + (round == null ? 0 : round.ports())));
     }
 
     void close() {
         closed = true;
         loop.cancel(timer);
-        if (prober != null) {
-            prober.close();
+        if (round != null) {
+            round.close();
         }
     }
 
@@ -178,15 +187,20 @@ public final class TableReview {
         Set<String> withSuspects = local.model.corrections.unconfirmed().servicesWithSuspects();
         if (local.isOfAnotherSite()) {
             // A whole site uses what its importer holds. After a loss of the link, its own agents probe.
-            var source = new ProbeRound.Source(local.model.corrections, Doubt.Reason.NONE, 0, Set.copyOf(withSuspects));
+            var source = new ProbeRound.Source(
+                    local.model.corrections, Evidence.Reason.NONE, 0, Set.copyOf(withSuspects), any -> true);
             return new Reviewed(protection.site(), local, source);
         }
-        Doubt.Reason reason = switch (freshness) {
-            case CURRENT, INTERRUPTED -> Doubt.Reason.NONE;
-            case OLD, STALE -> Doubt.Reason.NO_STORE;
-            case SAVED -> Doubt.Reason.SAVED;
+        Evidence.Reason reason = switch (freshness) {
+            case CURRENT, INTERRUPTED -> Evidence.Reason.NONE;
+            case OLD, STALE -> Evidence.Reason.NO_STORE;
+            case SAVED -> Evidence.Reason.SAVED;
         };
-        return Reviewed.of("", local, reason, () -> withSuspects.stream().filter(local.model::isLookedUp));
+        return Reviewed.of(
+                "",
+                local,
+                reason,
+                service -> local.model.isLookedUp(service) ? ClientUses.Use.NAMED : ClientUses.Use.NONE);
     }
 
     private void run() {
@@ -213,6 +227,7 @@ public final class TableReview {
                     nowMs);
         }
         for (Reviewed reviewed : tables) {
+
             reviewed.table().uses().advance(nowMs);
             reviewed.table().refresh(reviewed.records().takeChanged());
         }
@@ -223,10 +238,10 @@ public final class TableReview {
         runWithin(calm && untilOldMs > 0 ? untilOldMs : INTERVAL_MS);
     }
 
-    private void probed(String address, Outcome outcome, boolean changed) {
+    private void probed(String address, Evidence.Finding finding, boolean changed) {
         // Without the store, a failure may be this agent's own. The suspect then stays as the last resort.
-        if (outcome == Outcome.PASS || local.freshness() == Freshness.CURRENT) {
-            protection.probed(address, outcome, loop.monotonicMs());
+        if (finding == Evidence.Finding.REACHED || local.freshness() == Freshness.CURRENT) {
+            protection.probed(address, finding, loop.monotonicMs());
             local.suspectsChanged();
         }
         if (changed) {

@@ -84,7 +84,7 @@ class HealthChecksTest {
         CheckDefinition check = CheckDefinition.of(CheckAction.Http.get(url()))
                 .timeout(Duration.ofMillis(50))
                 .build();
-        assertEquals(new CheckResult(Outcome.FAIL, "no response within 50 ms"), probe(check));
+        assertEquals(new CheckResult(Outcome.SILENT, "no response within 50 ms"), probe(check));
         Await.until("the connection is closed", () -> open.get() == 0);
     }
 

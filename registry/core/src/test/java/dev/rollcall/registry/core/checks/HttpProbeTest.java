@@ -167,7 +167,7 @@ class HttpProbeTest {
     @ValueSource(strings = {"", "SSH-2.0-OpenSSH\r\n", "HTTP/1.1 200 OK\r\nCut: of"})
     void failsWithoutHttpResponse(String response) {
         assertEquals(
-                Outcome.FAIL,
+                response.startsWith("SSH") ? Outcome.FAIL : Outcome.DROPPED,
                 run(CheckAction.parse("http://" + serve(request -> response))).outcome());
     }
 

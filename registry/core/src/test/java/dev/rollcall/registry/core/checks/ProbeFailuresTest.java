@@ -55,9 +55,9 @@ class ProbeFailuresTest {
                 Arguments.of(
                         new ConnectException("finishConnect(..) failed: Connection refused: /127.0.0.1:80"),
                         Outcome.REFUSED),
-                Arguments.of(new ConnectException("finishConnect(..) failed: Connection timed out"), Outcome.FAIL),
-                Arguments.of(new TimeoutException(), Outcome.FAIL),
+                Arguments.of(new ConnectException("finishConnect(..) failed: Connection timed out"), Outcome.SILENT),
+                Arguments.of(new TimeoutException(), Outcome.SILENT),
                 Arguments.of(new NoRouteToHostException(), Outcome.FAIL),
-                Arguments.of(new IOException("recvAddress(..) failed: Connection reset by peer"), Outcome.FAIL));
+                Arguments.of(new IOException("recvAddress(..) failed: Connection reset by peer"), Outcome.DROPPED));
     }
 }

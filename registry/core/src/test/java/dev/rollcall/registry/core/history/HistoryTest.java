@@ -19,8 +19,8 @@ import dev.rollcall.registry.core.store.KeyValue.Op;
 import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
@@ -105,10 +105,9 @@ class HistoryTest {
         for (int step = WarmUp.FIRST; step <= WarmUp.DONE; step++) {
             store.put(Records.key("orders", "o1"), Records.value(Records.warmingUp(instance, step)));
         }
-        for (Failure failure : List.of(Failure.NONE, Failure.PORT_OPEN, Failure.NONE)) {
+        for (boolean open : List.of(false, true, false)) {
             store.put(
-                    Records.key("orders", "o1"),
-                    Records.value(failing.withDetails(failing.details().withFailure(failure))));
+                    Records.key("orders", "o1"), Records.value(failing.withLiveness(Liveness.NONE.withPortOpen(open))));
         }
         store.put(Records.key("orders", "o1"), Records.value(instance));
         awaitEvents("orders", "registered", "critical", "passing");

@@ -25,6 +25,7 @@ import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -33,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -390,18 +392,19 @@ class LocalStatusTest {
     }
 
     private void start(@Nullable Path file) {
+        Function<EventLoop, Probes> probes = loop -> new Probes(loop, new VertxHosts()) {
+            @Override
+            public Probe of(CheckDefinition check) {
+                return () -> Future.succeededFuture(probed);
+            }
+        };
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, loop -> new Probes(loop, new VertxHosts()));
+        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, probes);
         table.start();
         services = Registry.create(
                         clock,
                         store,
-                        loop -> new Probes(loop, new VertxHosts()) {
-                            @Override
-                            public Probe of(CheckDefinition check) {
-                                return () -> Future.succeededFuture(probed);
-                            }
-                        },
+                        probes,
                         new AgentIdentity("n1", run + 1),
                         table,
                         new LocalServicesOptions(configured, Duration.ZERO, file, false))

@@ -17,7 +17,9 @@ import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
@@ -59,6 +61,9 @@ public final class ManualCluster implements AutoCloseable {
     /** Replaces the probes that belong to no check; null if they find the same. */
     @Nullable
     Probe portProbe;
+    /** Whether a port is that of a proxy whose process is gone. */
+    boolean proxyAccepts;
+
     /** Of the agents that start from now on. */
     Duration drainDelay = Duration.ZERO;
 
@@ -95,12 +100,21 @@ public final class ManualCluster implements AutoCloseable {
             }
             Function<EventLoop, Probes> simulated = on -> new Probes(on, new VertxHosts()) {
                 @Override
+                public Probe ofPort(HostPort address, PortProtocol protocol) {
+                    return () -> {
+                        probes++;
+                        if (protocol == PortProtocol.TCP && proxyAccepts) {
+                            return Future.succeededFuture(new CheckResult(Outcome.DROPPED, "closed"));
+                        }
+                        return portProbe == null ? Future.succeededFuture(probeResult) : portProbe.run();
+                    };
+                }
+
+                @Override
                 public Probe of(CheckDefinition check) {
                     return () -> {
                         probes++;
-                        if (portProbe != null && check.id().isEmpty()) {
-                            return portProbe.run();
-                        }
+
                         return Future.succeededFuture(
                                 check.setsTag() ? new CheckResult(tagOutcome, "role") : probeResult);
                     };

@@ -26,6 +26,7 @@ import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,6 +114,7 @@ class ManyServicesTest {
     void reconnectCostsTheSameWithMoreServices() throws IOException {
         watchLeases();
         value(services.checks().report("web", "i1", "ttl", Status.CRITICAL, ""));
+        clock.advance(ofSeconds(1));
         for (int i = MANY; i < 2 * MANY; i++) {
             int added = i;
             assertEquals(List.of("txn"), callsDuring(() -> register(web(added))));
@@ -384,18 +387,18 @@ class ManyServicesTest {
                     }
                     return method.invoke(store, arguments);
                 });
+        Function<EventLoop, Probes> probes = loop -> new Probes(loop, new VertxHosts()) {
+            @Override
+            public Probe of(CheckDefinition check) {
+                return () -> Future.succeededFuture(new CheckResult(CheckResult.Outcome.REFUSED, "refused"));
+            }
+        };
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, loop -> new Probes(loop, new VertxHosts()));
+        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, probes);
         services = Registry.create(
                         clock,
                         counted,
-                        loop -> new Probes(loop, new VertxHosts()) {
-                            @Override
-                            public Probe of(CheckDefinition check) {
-                                return () ->
-                                        Future.succeededFuture(new CheckResult(CheckResult.Outcome.REFUSED, "refused"));
-                            }
-                        },
+                        probes,
                         new AgentIdentity("n1", run + 1),
                         table,
                         new LocalServicesOptions(List.of(), Duration.ZERO, file(), false))
@@ -419,6 +422,9 @@ class ManyServicesTest {
 
     private <T> T value(Future<T> future) {
         clock.runTasks();
+        if (!future.isComplete()) {
+            clock.advance(Duration.ofMillis(20)); // a failing instance waits for the probe of its port
+        }
         assertTrue(future.succeeded(), future::toString);
         return future.result();
     }

@@ -79,11 +79,12 @@ final class Agent {
     }
 
     void start() {
+        history.restoreLosses(table.all(), table.suspects());
         table.start();
         services.start();
         presence.start();
         history.start();
-        history.restoreLosses(table.all(), table.suspects());
+
         // Only the suspects of services that clients use are probed.
         table.subscribe(World.SERVICES.get(world.random.nextInt(World.SERVICES.size())), (view, reset) -> {});
     }

@@ -4,7 +4,7 @@ import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -211,7 +211,7 @@ final class Disasters {
         require(serving.isEmpty() || right, node, "has not found the instances that serve");
         // The agent cannot know that the program at a reopened address is the same one.
         List<ServiceInstance> trusted = serving.stream()
-                .filter(one -> one.details().doubt().reach() != Doubt.Reach.REOPENED)
+                .filter(one -> one.evidence().finding() != Evidence.Finding.REOPENED)
                 .toList();
         require(
                 trusted.stream().allMatch(one -> isWithdrawn(list, one))
@@ -254,7 +254,7 @@ final class Disasters {
         ServiceView view = node.table.all().snapshot().service(SERVICE);
         boolean equal = Set.copyOf(view.instances())
                         .equals(Set.copyOf(east.store.instances().values()))
-                && known(node).stream().allMatch(one -> one.details().doubt().isConfirmed());
+                && known(node).stream().allMatch(one -> one.evidence().isConfirmed());
         require(equal, node, "differs from the store");
         long before = node.table.review().probes();
         events.run(TTL_MS);

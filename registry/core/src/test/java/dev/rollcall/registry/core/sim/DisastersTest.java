@@ -3,13 +3,15 @@ package dev.rollcall.registry.core.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
+import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Suspects;
 import dev.rollcall.registry.core.table.Targets;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.ServiceUsers;
 import dev.rollcall.registry.model.Split;
@@ -88,8 +90,8 @@ class DisastersTest {
 
         expect(13_000, "w1");
         assertEquals(List.of("e1 e2 e3", "w1"), lists);
-        assertEquals(3, east.sidecar().table.review().doubts().unreachable());
-        assertEquals(4, east.sidecar().table.review().doubts().unconfirmed(Doubt.Reason.NO_STORE));
+        assertEquals(3, east.sidecar().table.review().report().unreachable());
+        assertEquals(4, east.sidecar().table.review().report().unconfirmed(Evidence.Reason.NO_STORE));
         east.dead.clear();
         expect(5_000, "e1 e2 w1");
         expect(31_000, "e1 e2");
@@ -265,6 +267,20 @@ class DisastersTest {
     }
 
     @Test
+    void readerOfAllServicesProbesThemToo() {
+        events.run(70_000);
+        AllServices all = east.nodes.get(0).table.all();
+        all.noteUse();
+
+        kill(Outcome.REFUSED, "e1");
+        east.store.announce(List.of(InstanceRecord.instanceKey("web", "e1")), true);
+        events.run(1_000);
+
+        assertEquals("e2 e3", SimulatedSite.ids(all.snapshot().service("web")));
+        assertEquals(0, east.nodes.get(1).table.review().probes());
+    }
+
+    @Test
     void agentThatReachesNothingKeepsALongListWhole() {
         IntStream.range(4, 300).forEach(number -> east.set("web", "e" + number, Status.PASSING));
         events.run(5_000);
@@ -273,7 +289,7 @@ class DisastersTest {
         loseQuorum();
         events.run(60_000);
 
-        assertEquals(300, east.sidecar().table.review().doubts().unreachable());
+        assertEquals(300, east.sidecar().table.review().report().unreachable());
         assertEquals(1, lists.size());
     }
 

@@ -7,18 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.register.heartbeat.Sender;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -37,6 +42,9 @@ class HeartbeatSimulatorTest {
     private SimulatedSite site = new SimulatedSite("east", VERTX, events, random, new TreeMap<>());
     private final Map<SimulatedSite.Node, HeartbeatInstances> agents = new HashMap<>();
 
+    /** Those that the processes hold, by id. The others use a connection for each request. */
+    private final Map<String, Promise<Void>> connections = new HashMap<>();
+
     @AfterAll
     static void close() {
         VERTX.close().await();
@@ -45,7 +53,12 @@ class HeartbeatSimulatorTest {
     private HeartbeatInstances at(int agent) {
         return agents.computeIfAbsent(site.nodes.get(agent), node -> {
             KeyValue store = node.link.keyValue();
-            return new HeartbeatInstances(node.process, store, store, node.table.barrier(), node::probes);
+            return new HeartbeatInstances(
+                    node.process,
+                    store,
+                    store,
+                    node.table.barrier(),
+                    node.table.review().prober());
         });
     }
 
@@ -62,7 +75,20 @@ class HeartbeatSimulatorTest {
                 .status(status)
                 .ttlSeconds(90)
                 .build();
-        return ended(at(agent).register(instance, stored -> false, OverrideChange.NONE));
+        return ended(at(agent).register(instance, stored -> false, OverrideChange.NONE, senderOf(id)));
+    }
+
+    private Sender senderOf(String id) {
+        return new Sender(
+                instance -> 30_000,
+                connections.containsKey(id)
+                        ? connections.get(id).future()
+                        : Future.succeededFuture().mapEmpty());
+    }
+
+    private void killConnected(String id) {
+        setPort(Outcome.REFUSED, id);
+        Objects.requireNonNull(connections.remove(id)).complete();
     }
 
     private void start(String... ids) {
@@ -71,8 +97,8 @@ class HeartbeatSimulatorTest {
     }
 
     private boolean heartbeat(int agent, String id) {
-        return Boolean.TRUE.equals(
-                ended(at(agent).heartbeat("web", id, stored -> true)).result());
+        return Boolean.TRUE.equals(ended(at(agent).heartbeat("web", id, stored -> true, senderOf(id)))
+                .result());
     }
 
     private void setPort(Outcome outcome, String... ids) {
@@ -123,58 +149,150 @@ class HeartbeatSimulatorTest {
         }
     }
 
+    /**
+     * Invariants: a process that serves stays listed, whatever a firewall does to the agents. One that has ended leaves when its heartbeat is
+     * overdue at the latest, and does not return with its port.
+     */
     @Test
-    void deadProcessLeavesBeforeItsLeaseEnds() {
+    void onlyTwoWitnessesTakeAProcessOut() {
+        for (long seed = SEED; seed < SEED + 20; seed++) {
+            events = new Events();
+            random = new SplittableRandom(seed);
+            site = new SimulatedSite("east", VERTX, events, random, new TreeMap<>());
+            connections.clear();
+            List<String> live = new ArrayList<>(List.of("a", "b", "c", "d"));
+            live.stream().filter(id -> random.nextBoolean()).forEach(id -> connections.put(id, Promise.promise()));
+            start(live.toArray(String[]::new));
+            List<String> lists = site.nodes.get(1).follow("web");
+            for (int round = 0; round < 6; round++) {
+                long firewallMs = random.nextLong(20_000);
+                events.run(firewallMs);
+                Outcome rule = random.nextBoolean() ? Outcome.REFUSED : Outcome.FAIL;
+                live.stream().filter(id -> random.nextBoolean()).forEach(id -> setPort(rule, id));
+                events.run(25_000 - firewallMs);
+                live.forEach(id -> assertTrue(heartbeat(random.nextInt(3), id)));
+                // To an agent that gets no heartbeat meanwhile, the end of a rule looks like a new process.
+                events.run(1_000);
+                live.forEach(id -> assertTrue(heartbeat(0, id) && heartbeat(1, id) && heartbeat(2, id)));
+                site.dead.clear();
+            }
+            assertEquals(List.of("a b c d"), lists, "seed " + seed);
+
+            live.forEach(id -> assertTrue(heartbeat(0, id)));
+            events.run(5_000);
+            String killed = live.remove(random.nextInt(4));
+            if (connections.containsKey(killed)) {
+                killConnected(killed);
+            }
+            setPort(Outcome.REFUSED, killed);
+            events.run(2_000);
+            if (random.nextBoolean()) {
+                site.dead.clear();
+            }
+            for (int round = 0; round < 3; round++) {
+                events.run(15_000);
+                live.forEach(id -> assertTrue(heartbeat(0, id)));
+                assertEquals(round > 0 ? 2 : lists.size(), lists.size(), "seed " + seed);
+            }
+            assertEquals(List.of("a b c d", String.join(" ", live)), lists, "seed " + seed);
+        }
+    }
+
+    @Test
+    void processThatHoldsItsConnectionLeavesAtOnce() {
+        connections.put("a", Promise.promise());
+        start("a", "b");
+
+        killConnected("a");
+
+        expect(1_000, "b");
+        site.dead.clear();
+        expect(20_000, "b");
+        assertTrue(heartbeat(1, "a"));
+        expect(1_000, "a b");
+    }
+
+    @Test
+    void anyOtherLeavesWhenItsHeartbeatIsOverdue() {
         start("a", "b", "c");
         setPort(Outcome.REFUSED, "a");
-        expect(1_800, "b c");
+        expect(25_000, "a b c");
+        assertTrue(heartbeat(0, "b") && heartbeat(0, "c"));
+        expect(8_000, "b c");
+
         setPort(Outcome.FAIL, "b");
-        expect(7_000, "c");
-        events.run(20_000);
+        expect(18_000, "b c");
+        assertTrue(heartbeat(0, "c"));
+        expect(11_000, "c");
+    }
+
+    @Test
+    void orWhenAnotherProgramOpensItsPort() {
+        start("a");
+        setPort(Outcome.REFUSED, "a");
+        events.run(2_000);
+
         site.dead.clear();
-        expect(20_000, "c");
+
+        expect(3_000, "");
+        expect(60_000, "");
+    }
+
+    @Test
+    void firewallThatComesAndGoesRemovesNone() {
+        List.of("a", "b", "c").forEach(id -> connections.put(id, Promise.promise()));
+        start("a", "b", "c");
+        List<String> lists = site.nodes.get(1).follow("web");
+
+        setPort(Outcome.REFUSED, "a", "b", "c");
+        events.run(10_000);
+        connections.values().forEach(Promise::complete);
+        events.run(5_000);
+        site.dead.clear();
+        events.run(10_000);
+
+        assertEquals(List.of("a b c"), lists);
+    }
+
+    @Test
+    void heartbeatsAtAnotherAgentAreNotOverdue() {
+        start("a", "b");
+        List<String> lists = site.nodes.get(1).follow("web");
+        setPort(Outcome.REFUSED, "a");
+        for (int round = 0; round < 5; round++) {
+            events.run(25_000);
+            assertTrue(heartbeat(1, "a") && heartbeat(1, "b"));
+        }
+        assertEquals(List.of("a b"), lists);
     }
 
     @Test
     void agentThatLosesItsRouteToSeveralHostsRemovesNone() {
         start("a", "b", "c");
         List<String> lists = site.nodes.get(1).follow("web");
+
         setPort(Outcome.FAIL, "a", "b");
         events.run(60_000);
+
         assertEquals(List.of("a b c"), lists);
     }
 
     @Test
-    void portThatReturnsSoonBringsItsInstanceBack() {
+    void ruleKeepsProcessesThatHaveServedAndReportAFailure() {
+        site.store.keys.put(
+                ServiceRules.key("web"),
+                ServiceRules.NONE.withProtectBelow(50, "").encode().encode());
+        connections.put("a", Promise.promise());
         start("a", "b");
-        setPort(Outcome.FAIL, "a");
-        expect(7_000, "b");
-        site.dead.clear();
-        expect(3_500, "a b");
-    }
 
-    @Test
-    void lateHeartbeatOfADeadProcessDoesNotBringItBack() {
-        start("a", "b");
-        setPort(Outcome.REFUSED, "a");
-        while (site.store.isEndpoint(InstanceRecord.instanceKey("web", "a"))) {
-            events.run(10);
-        }
-        assertTrue(heartbeat(1, "a"));
-        expect(3_000, "b");
-    }
-
-    @Test
-    void heartbeatsOutrankANewFirewall() {
-        start("a", "b");
-        List<String> lists = site.nodes.get(1).follow("web");
-        setPort(Outcome.FAIL, "a");
-        setPort(Outcome.REFUSED, "b");
-        for (int round = 0; round < 30; round++) {
-            events.run(2_500);
-            assertTrue(heartbeat(0, "a") && heartbeat(0, "b"));
-        }
-        assertEquals(List.of("a b", "a", "a b"), lists);
+        Stream.of("a", "b", "new").forEach(id -> register(0, id, Status.CRITICAL));
+        expect(3_000, "a b");
+        assertTrue(heartbeat(2, "b"));
+        killConnected("a");
+        expect(1_000, "b");
+        register(0, "b", Status.STARTING);
+        register(0, "b", Status.CRITICAL);
+        expect(1_000, "");
     }
 
     @Test
@@ -228,10 +346,11 @@ class HeartbeatSimulatorTest {
 
     @Test
     void instanceThatMustGetNoTrafficLeavesAFullStore() {
+        connections.put("a", Promise.promise());
         start("a", "b", "c", "d");
         site.store.keys.full(true);
         assertTrue(heartbeat(1, "d"));
-        setPort(Outcome.REFUSED, "a");
+        killConnected("a");
         assertTrue(register(1, "b", Status.CRITICAL).failed());
         assertTrue(ended(at(1).deregister("web", "c", any -> true, "")).succeeded());
         events.run(2_000);

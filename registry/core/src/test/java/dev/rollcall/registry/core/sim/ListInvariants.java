@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.TableSnapshot;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
@@ -65,7 +65,7 @@ final class ListInvariants {
     }
 
     private static boolean isOverruled(ServiceInstance instance) {
-        return instance.details().doubt().reason() == Doubt.Reason.OWN_CHECK;
+        return instance.evidence().reason() == Evidence.Reason.OWN_CHECK;
     }
 
     private void checkAge(EndpointTable table, long content) {

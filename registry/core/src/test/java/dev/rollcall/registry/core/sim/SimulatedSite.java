@@ -5,6 +5,7 @@ import dev.rollcall.registry.core.checks.Probe;
 import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.core.fixture.JvmHosts;
 import dev.rollcall.registry.core.imports.sites.SiteImporters;
+import dev.rollcall.registry.core.liveness.ProbeRound;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.table.EndpointTable;
@@ -14,12 +15,13 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.StandaloneTable;
 import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Failure;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.LinkState;
+import dev.rollcall.registry.model.Liveness;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
@@ -64,6 +66,15 @@ final class SimulatedSite {
     /** The ids of the instances whose records say that their address is a guess. */
     final Set<String> guessed = new HashSet<>();
 
+    /** The ids of the instances whose records are handed over. */
+    final Set<String> handedOver = new HashSet<>();
+
+    /** What a request to an instance gets although its port is open, by {@code host:port}: it is frozen, or dead behind a proxy. */
+    final Map<String, CheckResult.Outcome> deadBehindPort = new HashMap<>();
+
+    /** That of the records that are written from now on. */
+    PortProtocol speaks = PortProtocol.NONE;
+
     /** That of the nodes that start from now on. */
     Protection protection = Protection.ON;
 
@@ -100,7 +111,7 @@ final class SimulatedSite {
         final boolean voter;
         boolean withoutRoute;
 
-        /** What a firewall makes of every probe; null without one. */
+        /** What a firewall or a mesh makes of every probe; null without one. */
         CheckResult.@Nullable Outcome blocked;
 
         Node(boolean voter) {
@@ -122,12 +133,18 @@ final class SimulatedSite {
         Probes probes(EventLoop on) {
             return new Probes(on, JvmHosts.of(vertx)) {
                 @Override
-                public Probe of(CheckDefinition check) {
+                public Probe ofPort(HostPort address, PortProtocol protocol) {
                     return () -> Future.future(result -> {
-                        CheckResult.Outcome outcome = blocked != null ? blocked : connectTo(check.target());
+                        CheckResult.Outcome open = address.port() == ProbeRound.DECOY_PORT
+                                ? CheckResult.Outcome.REFUSED
+                                : connectTo(address.toString());
+                        boolean asks = open == CheckResult.Outcome.PASS && protocol != PortProtocol.NONE;
+                        CheckResult.Outcome outcome = blocked != null
+                                ? blocked
+                                : asks ? deadBehindPort.getOrDefault(address.toString(), open) : open;
                         long delayMs = outcome == CheckResult.Outcome.FAIL
-                                ? check.timeout().toMillis()
-                                : 1;
+                                ? 1_500
+                                : outcome == CheckResult.Outcome.SILENT ? 3_000 : 1;
                         process.deliver(delayMs, () -> result.complete(new CheckResult(outcome, "")));
                     });
                 }
@@ -250,16 +267,16 @@ final class SimulatedSite {
 
     /** Returns the lease of the instance; 0 if the store refuses it. */
     long set(String service, String id, Status status, String... tags) {
-        return set(service, id, status, Failure.NONE, tags);
+        return set(service, id, status, false, tags);
     }
 
-    long set(String service, String id, Status status, Failure failure, String... tags) {
+    long set(String service, String id, Status status, boolean portOpen, String... tags) {
         ServiceInstance instance = ServiceInstance.builder(service, id, new AgentIdentity(name + "-" + id, 1))
                 .address(id + "." + service + "." + name, 80)
                 .status(status)
                 .tags(List.of(tags))
                 .details(InstanceDetails.NONE
-                        .withFailure(failure)
+                        .withLiveness(new Liveness(speaks, portOpen, handedOver.contains(id)))
                         .withAttributes(ServiceAttributes.NONE.withSeenAs(guessed.contains(id) ? "10.0.0.9" : "")))
                 .build();
         KeyValue.Grant lease = store.keys.grant(1_000_000).result();

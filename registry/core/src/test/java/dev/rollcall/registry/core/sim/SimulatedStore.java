@@ -50,6 +50,8 @@ final class SimulatedStore {
     SimulatedStore(Vertx vertx, Events events) {
         this.keys = new InMemoryKeyValue(vertx, () -> Runnable::run);
         this.events = events;
+        keys.setLeaseClock(lease ->
+                Math.max(1, (deadlinesMs.getOrDefault(lease, events.nowMs()) - events.nowMs()) / 1_000));
         expireLeases();
     }
 

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
@@ -62,12 +62,13 @@ final class Witnesses {
             return InstanceRecord.instanceKey(SERVICE, id);
         }
 
-        void write(Status status, Failure failure) {
+        void write(Status status, boolean portOpen) {
             leader.ended(lease);
-            lease = site.set(SERVICE, id, status, failure);
+            lease = site.set(SERVICE, id, status, portOpen);
             renewedMs = events.nowMs();
             agentRuns = true;
             site.dead.remove(site.hostPort(SERVICE, id));
+            site.deadBehindPort.remove(site.hostPort(SERVICE, id));
             servesSinceMs = status == Status.PASSING ? Math.min(servesSinceMs, events.nowMs()) : Long.MAX_VALUE;
         }
 
@@ -104,6 +105,7 @@ final class Witnesses {
         this.site = new SimulatedSite("east", vertx, events, random, new TreeMap<>());
         this.blocked = site.new Node(false);
         this.idle = site.new Node(true);
+        site.speaks = PortProtocol.HTTP;
         blocked.blocked = random.nextBoolean() ? Outcome.FAIL : Outcome.REFUSED;
         this.protectBelow = List.of(0, 50, 100).get(random.nextInt(3));
         site.store.keys.put(
@@ -121,8 +123,11 @@ final class Witnesses {
         for (int step = 0; step < STEPS; step++) {
             events.run(random.nextLong(TTL_MS));
             Server hit = servers.get(random.nextInt(servers.size()));
-            switch (random.nextInt(4)) {
+            switch (random.nextInt(7)) {
                 case 0 -> killTogether(hit);
+                case 4 -> freezeAllBut(hit);
+                case 5 -> handOver(hit);
+                case 6 -> loseAllBehindAMesh(hit);
                 case 3 -> loseAllHostsBut(hit);
                 case 1 -> loseAgentAlone(hit);
                 default -> failChecks();
@@ -158,19 +163,14 @@ final class Witnesses {
                 server.renewedMs = events.nowMs() - random.nextLong(TTL_MS / 3);
             }
         }
-        events.run(6_000 + SLACK_MS);
-        for (long ms = 0; ms < TTL_MS; ms += TICK_MS) {
-            site.nodes.forEach(
-                    node -> require(listed(node).equals(Set.of(survivor.id)), node, "lists a vanished host"));
-            events.run(TICK_MS);
-        }
+        requireOnly(survivor, site.nodes, 6_000);
     }
 
     /** Invariant: a guessed address loses its traffic where probes fail, and has it wherever and whenever they succeed. */
     private void guessAddress(Server server) {
         trace(server.id + " guesses its address");
         site.guessed.add(server.id);
-        server.write(Status.PASSING, Failure.NONE);
+        server.write(Status.PASSING, false);
         events.run(TTL_MS);
         trace(server.id + " has no route");
         server.die(random.nextBoolean() ? Outcome.FAIL : Outcome.REFUSED);
@@ -181,7 +181,53 @@ final class Witnesses {
         server.servesSinceMs = events.nowMs();
         events.run(TTL_MS);
         site.guessed.remove(server.id);
-        server.write(Status.PASSING, Failure.NONE);
+        server.write(Status.PASSING, false);
+    }
+
+    /** Invariant: an open port keeps no instance whose check would fail, neither while its lease lasts nor as a suspect. */
+    private void freezeAllBut(Server survivor) {
+        Outcome requests = random.nextBoolean() ? Outcome.SILENT : Outcome.DROPPED;
+        trace("all ports except that of " + survivor.id + " stay open, and requests get " + requests);
+        for (Server server : servers) {
+            if (!server.equals(survivor)) {
+                server.loseAgent(false);
+                server.servesSinceMs = Long.MAX_VALUE;
+                site.deadBehindPort.put(site.hostPort(SERVICE, server.id), requests);
+            }
+        }
+        requireOnly(survivor, site.nodes, 7_500);
+    }
+
+    private void requireOnly(Server survivor, List<SimulatedSite.Node> nodes, long afterMs) {
+        events.run(afterMs + SLACK_MS);
+        for (long ms = 0; ms < TTL_MS; ms += TICK_MS) {
+            nodes.forEach(node -> require(listed(node).equals(Set.of(survivor.id)), node, "lists a dead instance"));
+            events.run(TICK_MS);
+        }
+    }
+
+    /** Invariant: an agent whose connections a mesh accepts keeps no suspect for that. */
+    private void loseAllBehindAMesh(Server survivor) {
+        trace("every port seems open, and all hosts vanish except that of " + survivor.id);
+        site.sidecar().blocked = Outcome.PASS;
+        servers.stream().filter(server -> !server.equals(survivor)).forEach(server -> {
+            server.loseAgent(false);
+            server.die(Outcome.FAIL);
+        });
+        requireOnly(survivor, List.of(site.sidecar()), TTL_MS + 500);
+        site.sidecar().blocked = null;
+    }
+
+    /** Invariant: an instance that dies during a handover leaves with the next probe. */
+    private void handOver(Server server) {
+        trace(server.id + " is handed over, and dies");
+        site.handedOver.add(server.id);
+        server.write(Status.PASSING, false);
+        events.run(random.nextLong(2 * TTL_MS));
+        server.die(Outcome.REFUSED);
+        events.run(3_000 + SLACK_MS);
+        site.nodes.forEach(node -> require(!listed(node).contains(server.id), node, "still lists " + server.id));
+        site.handedOver.clear();
     }
 
     private void loseAgentAlone(Server server) {
@@ -205,7 +251,7 @@ final class Witnesses {
                             Status.STARTING)
                     .get(random.nextInt(6));
             boolean isOpen = status == Status.CRITICAL && random.nextInt(4) > 0;
-            server.write(status, isOpen ? Failure.PORT_OPEN : Failure.NONE);
+            server.write(status, isOpen);
             trace(server.id + " is " + status + (isOpen ? " with an open port" : ""));
             counted += status == Status.PASSING || status == Status.CRITICAL ? 1 : 0;
             if (isOpen || status == Status.PASSING) {
@@ -225,7 +271,7 @@ final class Witnesses {
             if (server.lease != 0 && server.servesSinceMs != Long.MAX_VALUE) {
                 server.agentRuns = true;
             } else {
-                server.write(Status.PASSING, Failure.NONE);
+                server.write(Status.PASSING, false);
             }
         }
         events.run(MissingAgents.NOTICE_MS + 2_000);

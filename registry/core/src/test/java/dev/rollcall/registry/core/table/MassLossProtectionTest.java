@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Evidence.Finding;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import java.util.ArrayList;
@@ -328,11 +328,11 @@ class MassLossProtectionTest {
     void refusedConnectionRemovesSuspectAtOnceAndTimeoutsAfterThree() {
         register("a", "b", "c", "d");
         lose("a", "b", "c", "d");
-        probe("a", Outcome.REFUSED);
+        probe("a", Finding.REFUSED);
         assertEquals("b=suspect c=suspect d=suspect", table());
-        probe("b", Outcome.FAIL, Outcome.FAIL, Outcome.PASS, Outcome.FAIL, Outcome.INCONCLUSIVE, Outcome.FAIL);
+        probe("b", Finding.SILENT, Finding.SILENT, Finding.REACHED, Finding.SILENT, Finding.UNKNOWN, Finding.SILENT);
         assertEquals("b=suspect c=suspect d=suspect", table());
-        probe("b", Outcome.FAIL);
+        probe("b", Finding.SILENT);
         assertEquals("c=suspect d=suspect", table());
     }
 
@@ -421,7 +421,7 @@ class MassLossProtectionTest {
         lose("a", "b", "c");
         long before = view().index();
         long tableBefore = model.snapshot().index();
-        probe("a", Outcome.REFUSED);
+        probe("a", Finding.REFUSED);
         assertTrue(view().index() > before);
         assertTrue(model.snapshot().index() > tableBefore);
         before = view().index();
@@ -522,12 +522,12 @@ class MassLossProtectionTest {
         model.applyProtection();
     }
 
-    private void probe(String id, Outcome... outcomes) {
+    private void probe(String id, Finding... findings) {
         ServiceInstance suspect = protection.suspects("orders").stream()
                 .filter(instance -> instance.id().equals(id))
                 .findFirst()
                 .orElseThrow();
-        Arrays.asList(outcomes).forEach(outcome -> protection.probed(suspect.hostPort(), outcome, nowMs()));
+        Arrays.asList(findings).forEach(finding -> protection.probed(suspect.hostPort(), finding, nowMs()));
         model.applyProtection();
     }
 

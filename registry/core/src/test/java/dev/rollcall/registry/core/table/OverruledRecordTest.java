@@ -9,6 +9,7 @@ import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.fixture.Records;
+import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -47,7 +48,7 @@ class OverruledRecordTest {
         store.put(
                 ServiceRules.key("orders"),
                 ServiceRules.NONE.withFailover(toWest, "").encode().encode());
-        EndpointTable table = new EndpointTable(clock, withoutCopies(), null, 0);
+        EndpointTable table = Tables.unprotected(clock, withoutCopies());
         table.review().overrule(Records.instance("orders", "o1", first), false);
         table.start();
         clock.advance(ofMillis(500));

@@ -9,10 +9,12 @@ import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.fixture.VertxHosts;
+import dev.rollcall.registry.core.liveness.Prober;
 import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.platform.loop.EventLoop;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetServer;
@@ -44,7 +46,9 @@ class ProtectedTableTest {
             probeCount.incrementAndGet();
             return new VertxHosts().resolve(host, port);
         };
-        return new EndpointTable(new VertxEventLoop(vertx), store, loop -> new Probes(loop, hosts), PROBE_INTERVAL_MS);
+        EventLoop loop = new VertxEventLoop(vertx);
+        return new EndpointTable(
+                Protection.ON, loop, store, new Prober(loop, on -> new Probes(on, hosts)), PROBE_INTERVAL_MS);
     }
 
     /** Counts suspects without a lookup of their service. */

@@ -17,6 +17,7 @@ import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.fixture.VertxHosts;
+import dev.rollcall.registry.core.liveness.Prober;
 import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.core.table.records.SavedListsFile;
@@ -397,7 +398,12 @@ class SavedListsTest {
     private void restart(Duration pause) {
         clock = new ManualLoop(VERTX, clock.currentTimeMillis() + pause.toMillis());
         OnDemand held = new OnDemand(() -> !voter, usedOnly, Set.of(), file.resolveSibling("used-services"));
-        table = new EndpointTable(clock, store, refusing == null ? null : this::probes, 1_000);
+        table = new EndpointTable(
+                refusing == null ? Protection.OFF : Protection.ON,
+                clock,
+                store,
+                new Prober(clock, this::probes),
+                1_000);
         table.withMaxBytes(MAX_BYTES).onDemand(held).sites().configure("dc1", MAX_BYTES, held);
         saved = new SavedLists(table, file, new Owner());
         table.start();

@@ -149,7 +149,7 @@ class StaleTableTest {
                         }
                         return method.invoke(down, arguments);
                     });
-            reader = new EndpointTable(clock, member, null, 0);
+            reader = Tables.unprotected(clock, member);
             reader.start();
             clock.advance(Duration.ofSeconds(2));
         }

@@ -3,16 +3,11 @@ package dev.rollcall.agent.adapters.eureka;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.agent.transport.http.body.RejectedException;
-import dev.rollcall.registry.core.table.Lookup;
-import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a {@link DeltaLog} of the catalog while Eureka's clients poll this agent. Thread-safe. */
@@ -25,7 +20,7 @@ final class Applications {
 
     private final Vertx vertx;
     private final Catalog catalog;
-    private final Lookup table;
+
     private final long maxBytes = HeapShares.ofThisProcess().eurekaCacheBytes();
 
     /** Confined to the thread of the catalog. */
@@ -35,18 +30,11 @@ final class Applications {
     private volatile long usedMs;
     private final AtomicBoolean following = new AtomicBoolean();
 
-    /** @param protectedServices those with suspects */
-    record Current(
-            Selection source,
-            SharedListing all,
-            SharedListing delta,
-            long completeFromMs,
-            List<String> protectedServices) {}
+    record Current(Selection source, SharedListing all, SharedListing delta, long completeFromMs) {}
 
-    Applications(Vertx vertx, Catalog catalog, Lookup table) {
+    Applications(Vertx vertx, Catalog catalog) {
         this.vertx = vertx;
         this.catalog = catalog;
-        this.table = table;
     }
 
     static long nowMs() {
@@ -65,18 +53,7 @@ final class Applications {
                 && (known.source() == all
                         || known.all().isEncoding()
                         || known.delta().isEncoding());
-        return (usable ? Future.succeededFuture(known) : catalog.run(deadline -> update()))
-                .onSuccess(this::probeUnconfirmed);
-    }
-
-    /** An agent probes unconfirmed endpoints only of the services that are looked up, and these clients never say which they use. */
-    private void probeUnconfirmed(Current lists) {
-        Stream<String> unconfirmed = table.freshness().isAtBest(Freshness.OLD)
-                ? lists.source().services().stream().map(ServiceView::name)
-                : lists.protectedServices().stream();
-        unconfirmed.forEach(service -> {
-            var unused = table.find(service);
-        });
+        return usable ? Future.succeededFuture(known) : catalog.run(deadline -> update());
     }
 
     /** Reads the catalog itself, so that no earlier selection follows a later one. */
@@ -92,11 +69,7 @@ final class Applications {
                 all,
                 before != null && before.all().listing == state.all() ? before.all() : share(state.all()),
                 before != null && before.delta().listing == state.delta() ? before.delta() : share(state.delta()),
-                state.completeFromMs(),
-                all.services().stream()
-                        .filter(view -> view.routed().isProtected())
-                        .map(ServiceView::name)
-                        .toList());
+                state.completeFromMs());
         current = next;
         return next;
     }

@@ -230,6 +230,7 @@ public final class EurekaRoutes {
         }
 
         void register() {
+            Future<Void> connection = ApiRequest.of(context).connectionClosed();
             end(
                     204,
                     read(
@@ -238,14 +239,19 @@ public final class EurekaRoutes {
                                     permit(),
                                     path.get(1),
                                     body.has("instance") ? body.child("instance") : body,
-                                    false)));
+                                    false,
+                                    connection)));
         }
 
         void heartbeat() {
             end(
                     200,
                     writes.heartbeat(
-                            permit(), path.get(1), path.get(2), parameters().longNumber("lastDirtyTimestamp")));
+                            permit(),
+                            path.get(1),
+                            path.get(2),
+                            parameters().longNumber("lastDirtyTimestamp"),
+                            ApiRequest.of(context).connectionClosed()));
         }
 
         void cancel() {

@@ -9,6 +9,7 @@ import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.core.register.OverrideChange;
+import dev.rollcall.registry.core.register.heartbeat.Sender;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,9 +42,9 @@ final class EurekaWrites {
     }
 
     /** Eureka's clients log only the status of a response, so the log of the agent has the reason of a refusal. */
-    Future<Void> register(Permit permit, String app, Fields given, boolean replicated) {
+    Future<Void> register(Permit permit, String app, Fields given, boolean replicated, @Nullable Future<?> connection) {
         return Future.succeededFuture()
-                .compose(start -> registerOrThrow(permit, app, given, replicated))
+                .compose(start -> registerOrThrow(permit, app, given, replicated, senderAt(connection)))
                 .onFailure(cause -> {
                     if (DiscoveryErrors.ofChange(cause) instanceof RejectedException rejected
                             && (rejected.status() == 400 || rejected.status() == 409)) {
@@ -54,7 +56,11 @@ final class EurekaWrites {
                 });
     }
 
-    private Future<Void> registerOrThrow(Permit permit, String app, Fields given, boolean replicated) {
+    private static Sender senderAt(@Nullable Future<?> connection) {
+        return new Sender(instance -> InstanceInfo.of(instance).renewalSeconds() * 1_000, connection);
+    }
+
+    private Future<Void> registerOrThrow(Permit permit, String app, Fields given, boolean replicated, Sender sender) {
         InstanceInfo info = InstanceInfo.parse(given, replicated, System.currentTimeMillis());
         ServiceInstance instance = info.toInstance();
         if (!instance.service().equals(Labels.of(app))) {
@@ -71,7 +77,7 @@ final class EurekaWrites {
             // A registration without a time is the newest, whatever the clock of this agent says.
             Predicate<ServiceInstance> isOutdated = stored ->
                     given.has("lastDirtyTimestamp") && InstanceInfo.of(stored).version() > info.version();
-            return instances.register(permit, instance, isOutdated, initial);
+            return instances.register(permit, instance, isOutdated, initial, sender);
         });
     }
 
@@ -79,14 +85,16 @@ final class EurekaWrites {
      * Fails with status 404 if the client has to register again.
      *
      * @param version the time of the client's last change; 0 if it has sent none
+     * @param connection see {@link Sender}
      */
-    Future<Void> heartbeat(Permit permit, String app, String id, long version) {
+    Future<Void> heartbeat(Permit permit, String app, String id, long version, @Nullable Future<?> connection) {
         return instances
                 .heartbeat(
                         permit,
                         app,
                         id,
-                        stored -> version <= InstanceInfo.of(stored).version())
+                        stored -> version <= InstanceInfo.of(stored).version(),
+                        senderAt(connection))
                 .compose(renewed -> renewed
                         ? Future.succeededFuture()
                         : Future.failedFuture(new RejectedException(404, "register again")));

@@ -5,6 +5,8 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.Liveness;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -13,6 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -217,7 +221,21 @@ final class InstanceInfo {
                 .details(InstanceDetails.NONE.withAttributes(attributes).withReason(reason))
                 .build();
         String extension = extension(instance, addedSecure);
-        return instance.withDetails(instance.details().withAttributes(attributes.withEurekaExtension(extension)));
+        return instance.withDetails(instance.details()
+                .withAttributes(attributes.withEurekaExtension(extension))
+                .withLiveness(new Liveness(protocolAt(instance.port()), false, false)));
+    }
+
+    /** A URL of the instance's health shows what its port speaks. Behind Netflix's sidecar, that port can belong to a database. */
+    private PortProtocol protocolAt(int port) {
+        for (String name : List.of("secureHealthCheckUrl", "healthCheckUrl")) {
+            Matcher url = Pattern.compile("(?is)http(s?)://[^/?#]*:" + port + "([/?#].*)?")
+                    .matcher(fields.getString(name));
+            if (url.matches()) {
+                return url.group(1).isEmpty() ? PortProtocol.HTTP : PortProtocol.TLS;
+            }
+        }
+        return PortProtocol.NONE;
     }
 
     private static boolean isEnabled(JsonObject port) {
@@ -271,6 +289,10 @@ final class InstanceInfo {
     /** Returns the status that the instance has reported; UP if it has not registered through this API. */
     EurekaStatus status() {
         return EurekaStatus.valueOf(fields.getString("status"));
+    }
+
+    long renewalSeconds() {
+        return fields.getJsonObject("leaseInfo").getLong("renewalIntervalInSecs");
     }
 
     /** Returns the time of the last change, by the clock of the client. */

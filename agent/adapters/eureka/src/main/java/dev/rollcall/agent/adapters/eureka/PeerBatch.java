@@ -62,8 +62,8 @@ final class PeerBatch {
         String app = item.text("appName");
         String id = item.text("id");
         return switch (item.text("action")) {
-            case "Register" -> writes.register(permit, app, item.child("instanceInfo"), true);
-            case "Heartbeat" -> writes.heartbeat(permit, app, id, item.longNumber("lastDirtyTimestamp"));
+            case "Register" -> writes.register(permit, app, item.child("instanceInfo"), true, null);
+            case "Heartbeat" -> writes.heartbeat(permit, app, id, item.longNumber("lastDirtyTimestamp"), null);
             case "Cancel" -> writes.cancel(permit, app, id, true);
             case "StatusUpdate" -> writes.setStatus(permit, app, id, EurekaStatus.parse("status", item.text("status")));
             case "DeleteStatusOverride" -> writes.setStatus(permit, app, id, EurekaStatus.UP);

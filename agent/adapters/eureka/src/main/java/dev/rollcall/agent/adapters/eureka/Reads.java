@@ -59,7 +59,7 @@ final class Reads {
         this.catalog = catalog;
         this.gate = gate;
         this.counts = counts;
-        this.applications = new Applications(vertx, catalog, table);
+        this.applications = new Applications(vertx, catalog);
     }
 
     /**

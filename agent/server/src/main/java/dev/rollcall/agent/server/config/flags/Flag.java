@@ -527,7 +527,7 @@ public enum Flag {
             "Check that sets a tag instead of the status. Each single result counts.",
             Trait.APP,
             Trait.REPEATED),
-    CHECK_INTERVAL(Section.SERVICE, "TIME", "2s", "Time between checks.", Trait.APP),
+    CHECK_INTERVAL(Section.SERVICE, "TIME", "2s", "Time between checks; 1s for HTTP and gRPC.", Trait.APP),
     CHECK_TIMEOUT(
             Section.SERVICE,
             "TIME",

@@ -110,6 +110,11 @@ public final class ApiRequest {
         return context.response().ended() || context.response().closed();
     }
 
+    /** See {@link ClientConnections#closeOf}. */
+    public @Nullable Future<Void> connectionClosed() {
+        return ClientConnections.closeOf(context.request());
+    }
+
     /** Breaks off a response that has begun. */
     public void reset() {
         var unused = context.response().reset();

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.register.heartbeat;
 
-import dev.rollcall.registry.core.checks.Probes;
+import dev.rollcall.registry.core.liveness.Prober;
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.RequestFailedException;
 import dev.rollcall.registry.core.register.RequestFailedException.Kind;
@@ -15,6 +15,7 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.ReadBarrier;
+import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Registers instances whose process sends heartbeats. Each has a lease of its own, and a heartbeat renews it, which is no write. All state
- * is in the record, so any agent serves any request, and the end of an agent ends no instance. A {@link PortGuard} notices a dead process
+ * is in the record, so any agent serves any request, and the end of an agent ends no instance. {@link HeartbeatProcesses} notices a dead process
  * before its lease ends. Services and ids are labels. Thread-safe; futures complete on the caller's context.
  */
 public final class HeartbeatInstances {
@@ -46,19 +47,19 @@ public final class HeartbeatInstances {
     private final KeyValue store;
     private final TimedStore reader;
     private final ReadBarrier barrier;
-    private final PortGuard guard;
+    private final HeartbeatProcesses processes;
 
     /**
      * @param store writes as the user of the agent. A refused renewal ends its stream, so it should not be that of the agent's own leases
      * @param reader reads the records
      */
-    public HeartbeatInstances(
-            EventLoop loop, KeyValue store, KeyValue reader, ReadBarrier barrier, Function<EventLoop, Probes> probes) {
+    public HeartbeatInstances(EventLoop loop, KeyValue store, KeyValue reader, ReadBarrier barrier, Prober prober) {
         this.loop = loop;
         this.store = store;
         this.reader = new TimedStore(loop, reader);
         this.barrier = barrier;
-        this.guard = new PortGuard(loop, probes, HeapShares.ofThisProcess().guardedPorts(), this::setPortClosed);
+        this.processes =
+                new HeartbeatProcesses(loop, prober, HeapShares.ofThisProcess().guardedPorts(), new Records());
     }
 
     /**
@@ -115,7 +116,8 @@ public final class HeartbeatInstances {
      * @param isOutdated whether the given instance is older than a stored one, which then stays
      * @param initial applies unless an operator has drained the instance
      */
-    public Future<Void> register(ServiceInstance given, Predicate<ServiceInstance> isOutdated, OverrideChange initial) {
+    public Future<Void> register(
+            ServiceInstance given, Predicate<ServiceInstance> isOutdated, OverrideChange initial, Sender sender) {
         return update(given.service(), given.id(), stored -> {
             HeartbeatRecord before = stored.own();
             HeartbeatRecord defined = before == null
@@ -126,7 +128,7 @@ public final class HeartbeatInstances {
                     && before.reported().ttlSeconds() == next.reported().ttlSeconds();
             return (sameTtl ? renew(stored) : Future.succeededFuture(false))
                     .compose(renewed -> renewed ? write(stored, next) : writeWithNewLease(stored, next))
-                    .onSuccess(written -> guard.heardFrom(next.reported()))
+                    .onSuccess(written -> processes.heardFrom(next.reported(), sender))
                     .compose(revision -> shown(stored, revision));
         });
     }
@@ -149,7 +151,7 @@ public final class HeartbeatInstances {
      *
      * @param isCurrent whether the stored definition is the one that the process has
      */
-    public Future<Boolean> heartbeat(String service, String id, Predicate<ServiceInstance> isCurrent) {
+    public Future<Boolean> heartbeat(String service, String id, Predicate<ServiceInstance> isCurrent, Sender sender) {
         return update(service, id, stored -> {
             HeartbeatRecord record = stored.record();
             if (record == null) {
@@ -159,7 +161,7 @@ public final class HeartbeatInstances {
                 if (!renewed || !isCurrent.test(record.reported())) {
                     return Future.succeededFuture(false);
                 }
-                guard.heardFrom(record.reported());
+                processes.heardFrom(record.reported(), sender);
                 return write(stored, record.alive(now())).map(true);
             });
         });
@@ -211,7 +213,7 @@ public final class HeartbeatInstances {
             if (!isMeant.test(record.reported())) {
                 return Future.succeededFuture();
             }
-            guard.forget(record.reported());
+            processes.forget(record.reported());
             return write(stored, record.deregistered(user))
                     .compose(drained -> delete(stored, drained).onSuccess(deleted -> release(stored.lease())))
                     .recover(cause -> isFull(cause) ? Future.succeededFuture(0L) : Future.failedFuture(cause))
@@ -219,15 +221,25 @@ public final class HeartbeatInstances {
         });
     }
 
-    /** Applies a result of the guard, unless another process has registered since its probe. */
-    private Future<Boolean> setPortClosed(
-            String service, String id, Predicate<ServiceInstance> wasProbed, boolean closed) {
-        return update(service, id, stored -> {
-            HeartbeatRecord record = stored.record();
-            return record == null || record.portClosed() == closed || !wasProbed.test(record.reported())
-                    ? Future.succeededFuture(false)
-                    : write(stored, record.withPortClosed(closed)).map(true);
-        });
+    private final class Records implements HeartbeatProcesses.Records {
+        @Override
+        public Future<Long> silenceMs(InstanceName name) {
+            return update(name.service(), name.id(), stored -> {
+                long ttlSeconds = stored.required().reported().ttlSeconds();
+                return loop.timed(reader.untimed().remainingSeconds(stored.lease()))
+                        .map(left -> (ttlSeconds - left) * 1_000);
+            });
+        }
+
+        @Override
+        public Future<Boolean> setPortClosed(InstanceName name, Predicate<ServiceInstance> wasProbed) {
+            return update(name.service(), name.id(), stored -> {
+                HeartbeatRecord record = stored.record();
+                return record == null || record.portClosed() || !wasProbed.test(record.reported())
+                        ? Future.succeededFuture(false)
+                        : write(stored, record.ended()).map(true);
+            });
+        }
     }
 
     private <T> Future<T> update(String service, String id, Function<Stored, Future<T>> attempt) {
@@ -316,16 +328,16 @@ public final class HeartbeatInstances {
 
     /** Returns the number of ports that this agent has reached, and keeps probing. */
     public int guardedPorts() {
-        return guard.guarded();
+        return processes.open();
     }
 
     /** Returns how often this agent has taken an instance out of traffic because its port had closed. */
     public long closedPorts() {
-        return guard.closed();
+        return processes.ended();
     }
 
     /** Ends the probes. The instances stay. */
     public void close() {
-        loop.run(guard::close);
+        loop.run(processes::close);
     }
 }

@@ -7,6 +7,7 @@ import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonArray;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * closed port hides, in the field {@code heartbeat}. Readers of instances ignore that field.
  *
  * @param reported the instance as its process has registered it
- * @param portClosed whether an agent has seen its port close, and no heartbeat has arrived since
+ * @param portClosed whether an agent has seen its process end, and no heartbeat has arrived since
  */
 record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, boolean portClosed) {
 
@@ -38,8 +39,10 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
                     .status(Status.parse(own.text("status")))
                     .weight(own.number("weight"))
                     .tags(own.texts("tags"))
-                    .details(
-                            listed.details().withOverride(InstanceOverride.NONE).withReason(own.text("reason")))
+                    .details(listed.details()
+                            .withOverride(InstanceOverride.NONE)
+                            .withReason(own.text("reason"))
+                            .withLiveness(listed.liveness().withPortOpen(own.flag("portOpen"))))
                     .build();
             return new HeartbeatRecord(reported, listed.details().override(), own.flag("portClosed"));
         } catch (InvalidServiceException foreign) {
@@ -55,6 +58,9 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
                 .put("weight", reported.weight())
                 .put("tags", new JsonArray(reported.tags()))
                 .put("portClosed", portClosed);
+        if (reported.liveness().portOpen()) {
+            own.put("portOpen", true);
+        }
         JsonObject record = InstanceRecord.encode(listed()).put(FIELD, own);
         return (note.isEmpty() || record.containsKey("reason") ? record : record.put("reason", note)).encode();
     }
@@ -72,11 +78,15 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
     }
 
     private static ServiceInstance withStatus(ServiceInstance instance, Status status, String reason) {
-        return instance.withStatus(status).withDetails(instance.details().withReason(reason));
+        return instance.withStatus(status)
+                .withDetails(instance.details()
+                        .withReason(reason)
+                        .withLiveness(instance.liveness().withPortOpen(false)));
     }
 
-    HeartbeatRecord withPortClosed(boolean closed) {
-        return new HeartbeatRecord(reported, override, closed);
+    /** Returns the record after the end of its process. */
+    HeartbeatRecord ended() {
+        return new HeartbeatRecord(reported.withLiveness(reported.liveness().withPortOpen(false)), override, true);
     }
 
     /** Returns the record after a sign of life. It has no owner with a timer, so its overrides also end here. */
@@ -87,7 +97,14 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
     /** Returns the record with a new registration, which keeps the override and the user who has set it. */
     HeartbeatRecord registered(ServiceInstance next) {
         InstanceUsers users = InstanceUsers.of(next.details().users().registration(), users().drain());
-        return new HeartbeatRecord(next.withDetails(next.details().withUsers(users)), override, portClosed);
+        // A process that has served and now reports a failure is still there.
+        boolean served = !portClosed
+                && next.hostPort().equals(reported.hostPort())
+                && (reported.status().getsTraffic() || reported.liveness().portOpen());
+        Liveness liveness =
+                next.liveness().withPortOpen(served && next.status() == Status.CRITICAL && next.port() != 0);
+        return new HeartbeatRecord(
+                next.withDetails(next.details().withUsers(users).withLiveness(liveness)), override, portClosed);
     }
 
     /** As for the instance of an agent, the end of a drain also ends one that the process has reported. */

@@ -114,8 +114,8 @@ public record MovedPrefix(KeyValue store, String shown, String stored) implement
     }
 
     @Override
-    public Future<Boolean> leaseExists(long leaseId) {
-        return store.leaseExists(leaseId);
+    public Future<Long> remainingSeconds(long leaseId) {
+        return store.remainingSeconds(leaseId);
     }
 
     @Override

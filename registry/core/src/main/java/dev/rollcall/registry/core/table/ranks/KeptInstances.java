@@ -1,7 +1,6 @@
 package dev.rollcall.registry.core.table.ranks;
 
 import dev.rollcall.registry.core.liveness.CorrectedList;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 
@@ -10,7 +9,7 @@ final class KeptInstances {
     private KeptInstances() {}
 
     /**
-     * Returns a list in which the failing instances with an open port are {@link Failure#KEPT}, if too few others pass. Instances that
+     * Returns a list in which the failing instances with an open port are {@link Evidence#kept}, if too few others pass. Instances that
      * start or drain do not count.
      */
     public static CorrectedList in(CorrectedList list) {
@@ -28,7 +27,7 @@ final class KeptInstances {
             return list;
         }
         return list.with(list.instances().stream()
-                .map(one -> isReachable(one) ? change(one, Failure.PORT_OPEN, Failure.KEPT) : one)
+                .map(one -> keep(one, one.liveness().portOpen() && isReachable(one)))
                 .toList());
     }
 
@@ -36,18 +35,15 @@ final class KeptInstances {
     static CorrectedList without(CorrectedList list) {
         return list.rules().protectBelow() == 0
                 ? list
-                : list.with(list.instances().stream()
-                        .map(one -> change(one, Failure.KEPT, Failure.PORT_OPEN))
-                        .toList());
+                : list.with(
+                        list.instances().stream().map(one -> keep(one, false)).toList());
     }
 
     private static boolean isReachable(ServiceInstance instance) {
-        return !instance.details().doubt().reach().hasFailed();
+        return !instance.evidence().finding().hasFailed();
     }
 
-    private static ServiceInstance change(ServiceInstance instance, Failure from, Failure to) {
-        return instance.details().failure() == from
-                ? instance.withDetails(instance.details().withFailure(to))
-                : instance;
+    private static ServiceInstance keep(ServiceInstance instance, boolean kept) {
+        return instance.withEvidence(instance.evidence().withKept(kept));
     }
 }

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.table.ranks;
 
 import dev.rollcall.registry.core.liveness.CorrectedList;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -103,7 +103,7 @@ public final class Ranks {
         return copies.instances().stream()
                 .filter(ServiceInstance::isEndpoint)
                 .limit(1)
-                .anyMatch(one -> one.details().doubt().reason() == Doubt.Reason.LINK_LOST);
+                .anyMatch(one -> one.evidence().reason() == Evidence.Reason.LINK_LOST);
     }
 
     /** Returns what other sites add to the list of a tag, and adds to {@code needed}. */

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /** When the services of a table were last looked up. Its clock is advanced in steps, so that a lookup seldom writes. */
 public final class ServiceUses {
@@ -29,11 +28,10 @@ public final class ServiceUses {
         return writes && lastUse.put(service, now) == null;
     }
 
-    /** Returns the services whose last use was in a step that began at this time or later. */
-    public Stream<String> since(long timeMs) {
-        return lastUse.entrySet().stream()
-                .filter(use -> use.getValue() >= timeMs)
-                .map(Map.Entry::getKey);
+    /** Whether the last use of a service was in a step that began at this time or later. */
+    public boolean isUsedSince(String service, long timeMs) {
+        Long last = lastUse.get(service);
+        return last != null && last >= timeMs;
     }
 
     /** Later uses count as more recent than all before. */

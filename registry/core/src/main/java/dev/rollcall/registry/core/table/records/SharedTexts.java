@@ -81,8 +81,7 @@ final class SharedTexts {
                         details.override(),
                         details.origin(),
                         held.apply(details.node()),
-                        details.doubt(),
-                        details.failure())))
+                        parts.share(details.liveness()))))
                 .build();
     }
 

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.liveness.CorrectedList;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.InstanceDetails;
+import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteCopy;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The cases of {@link Ranks}. An instance is its id and its properties, separated by colons: a status, the result of a probe, {@code open}
+ * The cases of {@link Ranks}. An instance is its id and its properties, separated by colons: a status, why it is unconfirmed, the result of a probe, {@code open}
  * for a critical one with an open port, {@code lost} for a lost link, or a tag. The rule fails over to west, then to north.
  */
 class RanksTest {
@@ -42,7 +42,15 @@ class RanksTest {
             sites join until there are enough       | below=3            | a                          | w            | n       | a n w    |
             a site without endpoints is skipped     | below=1            | a:starting                 | w:critical   | n       | n        |
             a failed probe lowers the rank          |                    | a b:silent c:refused       |              |         | a        |
-            so does an address that has reopened    |                    | a b:reopened               |              |         | a        |
+            a missing agent alone changes nothing   |                    | a b:agent_missing          |              |         | a b      |
+            nor does a handover                     |                    | a b:handover:reached       |              |         | a b      |
+            a failed probe is the second witness    |                    | a b:handover:refused c:agent_missing:silent | |     | a        |
+            a suspect that responds keeps its share |                    | a b:suspect:reached        |              |         | a b      |
+            not if every port seems open            |                    | a b:suspect:intercepted    |              |         | a        |
+            unless nothing else is left             |                    | a:suspect:intercepted b:refused |         |         | a        |
+            a lease needs no such proof             |                    | a b:no_store:intercepted   |              |         | a b      |
+            a lost link does                        | below=2            | a                          | w:lost:intercepted |   | a        |
+            an address that has reopened is demoted |                    | a b:reopened               |              |         | a        |
             silent comes before refused             |                    | a:refused b:silent         |              |         | b        |
             probes never empty a list               |                    | a:refused b:refused        |              |         | a b      |
             the last resort holds back no failover  | below=1            | a:silent                   | w            |         | w        |
@@ -121,13 +129,15 @@ class RanksTest {
     private static ServiceInstance instance(List<String> words, String site) {
         boolean open = words.contains("open");
         Status status = named(Status.values(), words, open ? Status.CRITICAL : Status.PASSING);
-        Doubt.Reach reach = named(Doubt.Reach.values(), words, Doubt.Reach.UNKNOWN);
-        Doubt.Reason probed = reach == Doubt.Reach.UNKNOWN ? Doubt.Reason.NONE : Doubt.Reason.NO_STORE;
+        Evidence.Finding reach = named(Evidence.Finding.values(), words, Evidence.Finding.UNKNOWN);
+        Evidence.Reason implied = status == Status.SUSPECT
+                ? Evidence.Reason.LEASE_EXPIRED
+                : reach == Evidence.Finding.UNKNOWN ? Evidence.Reason.NONE : Evidence.Reason.NO_STORE;
+        Evidence.Reason reason = named(Evidence.Reason.values(), words, implied);
         ServiceInstance instance = Records.instance("web", words.get(0), status).toBuilder()
                 .tags(words.contains("canary") ? List.of("canary") : List.of())
-                .details(InstanceDetails.NONE
-                        .withDoubt(new Doubt(words.contains("lost") ? Doubt.Reason.LINK_LOST : probed, reach))
-                        .withFailure(open ? Failure.PORT_OPEN : Failure.NONE))
+                .details(InstanceDetails.NONE.withLiveness(Liveness.NONE.withPortOpen(open)))
+                .evidence(new Evidence(words.contains("lost") ? Evidence.Reason.LINK_LOST : reason, reach))
                 .build();
         return SiteCopy.decode(site, "", instance);
     }

@@ -2,7 +2,6 @@ package dev.rollcall.agent.adapters.consul.http;
 
 import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -82,7 +81,7 @@ record ServiceEntry(
 
     /** Whether the instance may get traffic although its checks are critical. */
     boolean isKept() {
-        return instance.details().failure() == Failure.KEPT;
+        return instance.evidence().kept();
     }
 
     JsonObject definitionOf(String check) {

@@ -22,8 +22,7 @@ final class SplitEntries {
     static Stream<ServiceEntry> of(ServiceView view, Supplier<Stream<ServiceEntry>> selected) {
         if (view.rules().split().isEmpty()
                 && view.instances().stream().noneMatch(WarmUp::reduces)
-                && view.instances().stream()
-                        .allMatch(one -> one.details().doubt().isConfirmed())) {
+                && view.instances().stream().allMatch(one -> one.evidence().isConfirmed())) {
             return selected.get();
         }
         List<ServiceInstance> endpoints = view.rules()

@@ -18,7 +18,6 @@ import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.agents.ServerList;
 import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
-import dev.rollcall.registry.core.fixture.JvmHosts;
 import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.register.InstanceRequests;
 import dev.rollcall.registry.core.register.LocalServicesOptions;
@@ -169,7 +168,11 @@ final class ConsulFixture implements AutoCloseable {
                         registry.services().modes(),
                         registry.table().barrier()),
                 new HeartbeatInstances(
-                        loop, store, store, registry.table().barrier(), on -> new Probes(on, JvmHosts.of(vertx))),
+                        loop,
+                        store,
+                        store,
+                        registry.table().barrier(),
+                        registry.table().review().prober()),
                 "n1",
                 "");
         routes = new ConsulRoutes(

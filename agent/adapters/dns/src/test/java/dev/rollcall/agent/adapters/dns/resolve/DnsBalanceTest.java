@@ -10,6 +10,7 @@ import dev.rollcall.agent.discovery.catalog.names.TableNames;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteCopy;
@@ -120,7 +121,8 @@ class DnsBalanceTest {
                 weight,
                 10,
                 new AgentIdentity("n1", 1),
-                InstanceDetails.NONE));
+                InstanceDetails.NONE,
+                Evidence.NONE));
     }
 
     private List<String> records(DnsBalance balance, String name, DnsRecordType type) {

@@ -5,7 +5,7 @@ import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.core.table.ServiceView;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
@@ -80,11 +80,11 @@ final class ResponseBodies {
 
     private static JsonObject record(ServiceInstance instance) {
         JsonObject record = InstanceRecord.encode(instance);
-        Doubt doubt = instance.details().doubt();
-        if (!doubt.isConfirmed()) {
-            record.put("unconfirmed", doubt.reason().text());
+        Evidence evidence = instance.evidence();
+        if (!evidence.isConfirmed()) {
+            record.put("unconfirmed", evidence.reason().text());
         }
-        if (doubt.reach() != Doubt.Reach.UNKNOWN) {
+        if (evidence.finding() != Evidence.Finding.UNKNOWN && evidence.finding() != Evidence.Finding.INTERCEPTED) {
             record.put("reachable", !isUnreachable(instance));
         }
         int weight = instance.effectiveWeight();
@@ -110,9 +110,9 @@ final class ResponseBodies {
         }
         Map<String, Integer> doubts = new TreeMap<>();
         view.routed().instances().stream()
-                .map(one -> one.details().doubt())
-                .filter(doubt -> !doubt.isConfirmed())
-                .forEach(doubt -> doubts.merge(doubt.reason().text(), 1, Integer::sum));
+                .map(one -> one.evidence())
+                .filter(evidence -> !evidence.isConfirmed())
+                .forEach(evidence -> doubts.merge(evidence.reason().text(), 1, Integer::sum));
         if (!doubts.isEmpty()) {
             service.put("unconfirmed", doubts);
         }
@@ -126,8 +126,8 @@ final class ResponseBodies {
 
     /** A port that has opened again is reachable, although its instance has a low rank. */
     private static boolean isUnreachable(ServiceInstance instance) {
-        Doubt.Reach reach = instance.details().doubt().reach();
-        return reach.hasFailed() && reach != Doubt.Reach.REOPENED;
+        Evidence.Finding finding = instance.evidence().finding();
+        return finding.hasFailed() && finding != Evidence.Finding.REOPENED;
     }
 
     private static void putCount(JsonObject summary, String field, int count) {

@@ -2,7 +2,6 @@ package dev.rollcall.agent.adapters.http.discovery;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
@@ -75,12 +74,12 @@ public final class TrafficReport {
 
     /** Counts the critical instances that the rule could keep. */
     static int withOpenPort(ServiceView view) {
-        return count(view.instances(), one -> one.details().failure() != Failure.NONE);
+        return count(view.instances(), one -> one.liveness().portOpen());
     }
 
     /** Counts the critical instances that get traffic. */
     static int kept(ServiceView view) {
-        return count(view.routed().endpoints(), one -> one.details().failure() == Failure.KEPT);
+        return count(view.routed().endpoints(), one -> one.evidence().kept());
     }
 
     private static int count(List<ServiceInstance> instances, Predicate<ServiceInstance> which) {

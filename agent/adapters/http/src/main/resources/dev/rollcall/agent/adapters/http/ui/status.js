@@ -17,6 +17,7 @@ const DOUBTS = {
   saved: 'This agent has not reached the store since its start, and uses the list on its disk.',
   'address-guessed': 'This agent cannot reach the address of the container. Register the address of its host and the published port.',
   'agent-missing': 'The voters have lost contact with the agent of the instance, and its lease has not expired yet.',
+  handover: 'The agent of the instance has stopped for a restart, and nothing checks the instance until it is back.',
   'own-check': 'This agent\'s own check has a result that the store does not have.',
 };
 

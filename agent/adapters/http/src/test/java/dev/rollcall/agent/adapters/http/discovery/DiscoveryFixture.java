@@ -19,7 +19,6 @@ import dev.rollcall.agent.transport.server.ServerTransport;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.Registry;
 import dev.rollcall.registry.core.checks.Probes;
-import dev.rollcall.registry.core.fixture.JvmHosts;
 import dev.rollcall.registry.core.fixture.Tables;
 import dev.rollcall.registry.core.register.InstanceRequests;
 import dev.rollcall.registry.core.register.LocalServicesOptions;
@@ -152,7 +151,7 @@ final class DiscoveryFixture implements AutoCloseable {
                                 store,
                                 store,
                                 registry.table().barrier(),
-                                on -> new Probes(on, JvmHosts.of(vertx))),
+                                registry.table().review().prober()),
                         "n1",
                         ""),
                 catalog,

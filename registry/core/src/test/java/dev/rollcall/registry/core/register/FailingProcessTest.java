@@ -10,10 +10,11 @@ import dev.rollcall.registry.core.register.ManualCluster.Agent;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
-import dev.rollcall.registry.model.Failure;
 import dev.rollcall.registry.model.NodeState;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -21,11 +22,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class PortWatchTest {
+class FailingProcessTest {
     private static final String OPEN = "critical, port open";
     private static final String CLOSED = "critical";
     private static final CheckDefinition.Builder HTTP = CheckDefinition.of(CheckAction.parse("http://:80/health"));
@@ -34,7 +36,7 @@ class PortWatchTest {
     private final ManualCluster cluster;
     private Agent agent;
 
-    PortWatchTest(@TempDir Path directory) throws IOException {
+    FailingProcessTest(@TempDir Path directory) throws IOException {
         cluster = new ManualCluster(directory);
         agent = cluster.start("a");
     }
@@ -67,7 +69,7 @@ class PortWatchTest {
     private String after(Duration time) {
         cluster.advance(time);
         ServiceInstance stored = cluster.stored("web", "w");
-        return stored.status().text() + (stored.details().failure() == Failure.PORT_OPEN ? ", port open" : "");
+        return stored.status().text() + (stored.liveness().portOpen() ? ", port open" : "");
     }
 
     private void failWithOpenPort() {
@@ -89,8 +91,78 @@ class PortWatchTest {
 
         probesFind(Outcome.FAIL, Outcome.FAIL);
         slow.complete(new CheckResult(Outcome.FAIL, "timeout"));
-        assertEquals(OPEN, after(ofSeconds(3)));
+        assertEquals(OPEN, after(ofMillis(100)));
+        assertEquals(CLOSED, after(ofSeconds(5)));
+        probesFind(Outcome.FAIL, Outcome.PASS);
+        assertEquals(OPEN, after(ofSeconds(2)), "its accept queue was only full");
+    }
+
+    @Test
+    void proxyThatDropsTheCheckIsNoOpenPort() {
+        register(web(80, HTTP));
+        failWithOpenPort();
+        probesFind(Outcome.DROPPED, Outcome.PASS);
         assertEquals(CLOSED, after(ofSeconds(2)));
+        probesFind(Outcome.FAIL, Outcome.PASS);
+        assertEquals(OPEN, after(ofSeconds(2)));
+    }
+
+    @Test
+    void withoutACheckOfThePortOnlyTheRuleMakesAWholeConnection() {
+        register(web(80, DATABASE));
+        cluster.proxyAccepts = true;
+        failWithOpenPort();
+        protect();
+        assertEquals(CLOSED, after(ofSeconds(13)));
+        cluster.proxyAccepts = false;
+        assertEquals(OPEN, after(ofSeconds(2)));
+    }
+
+    private void protect() {
+        cluster.store.put(
+                ServiceRules.key("web"),
+                ServiceRules.NONE.withProtectBelow(50, "").encode().encode());
+    }
+
+    @Test
+    void keptInstanceStaysAsWarmAsItIs() {
+        protect();
+        register(web(80, HTTP).toBuilder().warmUp(ofSeconds(100)).build());
+        after(ofSeconds(20));
+        assertEquals(30, listedWeight());
+
+        failWithOpenPort();
+        after(ofSeconds(60));
+        assertEquals(30, listedWeight());
+        probesFind(Outcome.PASS, Outcome.PASS);
+        assertEquals("passing", after(ofSeconds(3)));
+        assertEquals(30, listedWeight());
+
+        cluster.store.delete(ServiceRules.key("web"));
+        failWithOpenPort();
+        probesFind(Outcome.PASS, Outcome.PASS);
+        after(ofSeconds(3));
+        assertEquals(10, listedWeight(), "it has had no traffic");
+    }
+
+    private int listedWeight() {
+        return agent.get(own -> own.table.find("web")).view().endpoints().get(0).effectiveWeight();
+    }
+
+    @Test
+    void recordNamesOnlyWhatItsOwnPortSpeaks() {
+        Map<String, PortProtocol> speaks = Map.of(
+                "http://:80/health", PortProtocol.HTTP,
+                "grpc://10.0.0.9:80", PortProtocol.HTTP,
+                "https://localhost:80/", PortProtocol.TLS,
+                "tls://:80", PortProtocol.TLS,
+                "tcp://:80", PortProtocol.NONE,
+                "http://:9200/cluster", PortProtocol.NONE,
+                "http://db:80/", PortProtocol.NONE);
+        speaks.forEach((check, protocol) -> {
+            register(web(80, CheckDefinition.of(CheckAction.parse(check))));
+            assertEquals(protocol, cluster.stored("web", "w").liveness().speaks(), check);
+        });
     }
 
     @Test
@@ -139,7 +211,7 @@ class PortWatchTest {
     }
 
     @Test
-    void crashDrainAndNewPortEndIt() {
+    void crashAndNewPortEndItAndADrainInterruptsIt() {
         register(web(80, DATABASE));
         failWithOpenPort();
         agent.get(own -> {
@@ -153,7 +225,7 @@ class PortWatchTest {
         agent.get(own -> own.services.modes().setAgentMaintenance(true, "", ""));
         assertEquals("draining", after(ofSeconds(1)));
         agent.get(own -> own.services.modes().setAgentMaintenance(false, "", ""));
-        assertEquals(CLOSED, after(ofSeconds(5)));
+        assertEquals(OPEN, after(ofSeconds(1)));
 
         failWithOpenPort();
         register(web(81, DATABASE));

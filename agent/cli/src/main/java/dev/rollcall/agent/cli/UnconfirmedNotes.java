@@ -1,13 +1,13 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.client.syntax.PlainText;
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** Explains why the store does not confirm the records in an agent's list. */
-final class DoubtNotes {
-    private DoubtNotes() {}
+final class UnconfirmedNotes {
+    private UnconfirmedNotes() {}
 
     /** Returns one line for each distinct value of the field {@code unconfirmed}. */
     static List<String> explain(Stream<String> reasons) {
@@ -19,9 +19,9 @@ final class DoubtNotes {
     }
 
     private static String meaning(String reason) {
-        return Stream.of(Doubt.Reason.values())
+        return Stream.of(Evidence.Reason.values())
                 .filter(known -> known.text().equals(reason))
-                .map(Doubt.Reason::explanation)
+                .map(Evidence.Reason::explanation)
                 .findFirst()
                 .orElse("the store may have another record");
     }

@@ -1,6 +1,6 @@
 package dev.rollcall.registry.core.table;
 
-import dev.rollcall.registry.model.Doubt;
+import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tells operators where the lists of this agent differ from the store: one log line for each change, and numbers for metrics. */
-public final class DoubtReport {
+public final class EvidenceReport {
 
-    private static final Logger LOG = LoggerFactory.getLogger(DoubtReport.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EvidenceReport.class);
 
     /** A difference is logged when it has lasted this long, so that a write that is only slow causes no line. */
     private static final long LOG_DELAY_MS = 2_000;
@@ -24,13 +24,13 @@ public final class DoubtReport {
     private Map<String, String> logged = Map.of();
 
     private long nextLogMs = Long.MAX_VALUE;
-    private volatile Map<Doubt.Reason, Integer> unconfirmed = Map.of();
+    private volatile Map<Evidence.Reason, Integer> unconfirmed = Map.of();
     private volatile long unreachable;
 
-    DoubtReport() {}
+    EvidenceReport() {}
 
     /** Returns the number of suspects, of overruled records, or of the other unconfirmed endpoints that are probed. Thread-safe. */
-    public int unconfirmed(Doubt.Reason reason) {
+    public int unconfirmed(Evidence.Reason reason) {
         return unconfirmed.getOrDefault(reason, 0);
     }
 
@@ -40,7 +40,7 @@ public final class DoubtReport {
     }
 
     void update(List<TableReview.Reviewed> sources, long nowMs) {
-        Map<Doubt.Reason, Integer> counts = new EnumMap<>(Doubt.Reason.class);
+        Map<Evidence.Reason, Integer> counts = new EnumMap<>(Evidence.Reason.class);
         Map<String, String> lines = new TreeMap<>();
         long failed = 0;
         for (TableReview.Reviewed source : sources) {
@@ -48,10 +48,10 @@ public final class DoubtReport {
                 ServiceView view = source.table().snapshot().view(service);
                 List<ServiceInstance> differing = new ArrayList<>();
                 for (ServiceInstance instance : view.instances()) {
-                    Doubt doubt = instance.details().doubt();
-                    counts.merge(doubt.reason(), 1, Integer::sum);
-                    failed += doubt.reach().hasFailed() ? 1 : 0;
-                    if (doubt.reach().hasFailed() || doubt.reason() == Doubt.Reason.OWN_CHECK) {
+                    Evidence evidence = instance.evidence();
+                    counts.merge(evidence.reason(), 1, Integer::sum);
+                    failed += evidence.finding().hasFailed() ? 1 : 0;
+                    if (isDemoted(instance) || evidence.reason() == Evidence.Reason.OWN_CHECK) {
                         differing.add(instance);
                     }
                 }
@@ -67,16 +67,24 @@ public final class DoubtReport {
         log(lines, nowMs);
     }
 
+    private static boolean isDemoted(ServiceInstance instance) {
+        Evidence evidence = instance.evidence();
+        return evidence.finding().hasFailed()
+                || (evidence.finding() == Evidence.Finding.INTERCEPTED
+                        && evidence.reason().needsProof());
+    }
+
     private static String describe(ServiceView view, List<ServiceInstance> differing) {
         ServiceInstance first = differing.get(0);
-        Doubt doubt = first.details().doubt();
-        String why = doubt.reach().hasFailed()
+        Evidence evidence = first.evidence();
+        String why = isDemoted(first)
                 ? Rank.explain(first, Split.NONE)
-                : "it is " + first.status().text() + ", and " + doubt.reason().explanation();
+                : "it is " + first.status().text() + ", and "
+                        + evidence.reason().explanation();
         String line = differing.size() + " of " + view.instances().size() + " instances, first " + first.id() + " at "
                 + first.hostPort() + ": " + why;
         if (view.routed().endpoints().stream()
-                .anyMatch(one -> one.details().doubt().reach().hasFailed())) {
+                .anyMatch(one -> one.evidence().finding().hasFailed())) {
             return line + "; no endpoint is reachable, so they stay listed as the last resort";
         }
         return view.failover().isEmpty() ? line : line + "; failing over to " + String.join(", ", view.failsOverTo());

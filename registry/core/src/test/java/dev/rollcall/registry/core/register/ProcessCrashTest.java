@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class CrashDetectorTest {
+class ProcessCrashTest {
     private static final CheckDefinition.Builder HEARTBEAT = CheckDefinition.of(
                     new CheckAction.Ttl(ofSeconds(10), true))
             .id("beat")
@@ -34,7 +34,7 @@ class CrashDetectorTest {
     private final Agent agent;
     private int disconnects;
 
-    CrashDetectorTest(@TempDir Path directory) throws IOException {
+    ProcessCrashTest(@TempDir Path directory) throws IOException {
         cluster = new ManualCluster(directory);
         agent = cluster.start("a");
         register(web(80).check(HEARTBEAT.build()));
@@ -234,7 +234,7 @@ class CrashDetectorTest {
 
     @Test
     void refusesTooManyConnectionsAndAnInstanceWithoutChecks() {
-        for (int i = 0; i < CrashDetector.MAX_CONNECTIONS; i++) {
+        for (int i = 0; i < InstanceProcess.MAX_CONNECTIONS; i++) {
             connect();
         }
         assertRefused("connections already");

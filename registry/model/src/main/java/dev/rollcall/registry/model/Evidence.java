@@ -3,16 +3,22 @@ package dev.rollcall.registry.model;
 import java.util.Locale;
 
 /**
- * Why an agent cannot take a record as confirmed, and what its probe has found. It is the opinion of the reading agent, and is
- * never stored.
+ * What one agent knows about an instance beyond its record. {@link Rank#of} turns both into a rank. It is never stored.
+ *
+ * @param reason why the record is unconfirmed
+ * @param finding of the last probe from this agent that counts
+ * @param kept whether it fails together with so many others that {@link ServiceRules#protectBelow} applies
  */
-public record Doubt(Reason reason, Reach reach) {
-
+public record Evidence(Reason reason, Finding finding, boolean kept) {
     /** The lease of the record lives, the table is current, and the link to its site is up. */
-    public static final Doubt NONE = new Doubt(Reason.NONE, Reach.UNKNOWN);
+    public static final Evidence NONE = new Evidence(Reason.NONE, Finding.UNKNOWN);
 
     /** A suspect that has not been probed. */
-    public static final Doubt LEASE_EXPIRED = new Doubt(Reason.LEASE_EXPIRED, Reach.UNKNOWN);
+    public static final Evidence LEASE_EXPIRED = new Evidence(Reason.LEASE_EXPIRED, Finding.UNKNOWN);
+
+    public Evidence(Reason reason, Finding finding) {
+        this(reason, finding, false);
+    }
 
     /** What keeps the store from confirming a record. */
     public enum Reason {
@@ -23,6 +29,7 @@ public record Doubt(Reason reason, Reach reach) {
         SAVED("this agent has read the list from its disk"),
         OWN_CHECK("the store lacks the latest status from this agent"),
         AGENT_MISSING("its agent is missing"),
+        HANDOVER("its agent has stopped for a restart"),
         ADDRESS_GUESSED("its address is that of a container: register the address of its host and the published port");
 
         private final String explanation;
@@ -40,14 +47,27 @@ public record Doubt(Reason reason, Reach reach) {
         public String explanation() {
             return explanation;
         }
+
+        /** Whether it concerns this instance alone, so that the other endpoints of its service can be confirmed. */
+        public boolean singlesOut() {
+            return this == AGENT_MISSING || this == HANDOVER || this == ADDRESS_GUESSED;
+        }
+
+        /** Whether nothing but a probe can speak for the instance any more. */
+        public boolean needsProof() {
+            return this == LEASE_EXPIRED || this == LINK_LOST;
+        }
     }
 
-    /** The result of the last TCP connection from this agent to the default port. */
-    public enum Reach {
+    /** The result of a probe of the default port. */
+    public enum Finding {
         UNKNOWN,
         REACHED,
+        /** Every port seems open, because a proxy accepts the connections of this agent. */
+        INTERCEPTED,
         /** No response, which may also be a fault of this agent's own network. */
         SILENT,
+        /** The connection is refused, or closed without a response. */
         REFUSED,
         /** It accepts connections after it was dead for its TTL, so another program may have its address. */
         REOPENED,
@@ -55,11 +75,15 @@ public record Doubt(Reason reason, Reach reach) {
         HIDDEN;
 
         public boolean hasFailed() {
-            return this != UNKNOWN && this != REACHED;
+            return this != UNKNOWN && this != REACHED && this != INTERCEPTED;
         }
     }
 
     public boolean isConfirmed() {
         return reason == Reason.NONE;
+    }
+
+    public Evidence withKept(boolean isKept) {
+        return new Evidence(reason, finding, isKept);
     }
 }
