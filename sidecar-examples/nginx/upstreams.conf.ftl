@@ -12,6 +12,15 @@ upstream web {
   server ${i.hostport} weight=${i.weight} max_fails=0 backup; # ${i.id} at ${i.site}
 </#list>
 }
+<#-- A backup server is tried only after all others are ejected, which one request does not achieve. -->
+<#list others>
+upstream web_standby {
+<#items as i>
+  server ${i.hostport} weight=${i.weight} max_fails=0; # ${i.id} at ${i.site}
+</#items>
+}
+</#list>
+map "" $web_standby { default ${others?has_content?then("web_standby", "web")?no_esc}; }
 <#if !resilience>
 proxy_next_upstream off;
 map "$upstream_status $upstream_bytes_sent" $give_up { volatile; default 1; "504 0" 0; }

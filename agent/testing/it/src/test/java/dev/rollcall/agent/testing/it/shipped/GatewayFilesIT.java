@@ -278,6 +278,17 @@ class GatewayFilesIT {
     }
 
     @Test
+    void nginxTakesEachRequestPastManyDeadInstancesToTheStandby() throws Exception {
+        List<Instance> local = Stream.of(4, 5, 6, 7, 8, 10)
+                .map(host -> instance(host, SUCCEED))
+                .toList();
+        addStandby();
+        startWithBothInstances("sidecar-examples/nginx/nginx.conf");
+        local.forEach(Instance::stop);
+        assertEquals(Set.of(202, 203), Set.copyOf(statuses(10, "POST /web/")));
+    }
+
+    @Test
     void traefikUsesTheStandbyOnceItsChecksFail() throws Exception {
         Instance first = instance(4, SUCCEED);
         Instance second = instance(5, SUCCEED);
