@@ -103,7 +103,7 @@ class Play:
                 for client, load in self._stage.loads.items() if (recent := load.recent_instances()) != instances]
 
     def _wrong_outcomes(self) -> list[str]:
-        for poller in self._stage.poller, *self._stage.controls:
+        for poller in self._stage.poller, *(() if self.row.control is Control.ANY else self._stage.controls):
             if not self.row.is_right(listed := poller.current()):
                 return [f"the list is {sorted(listed)} instead of {sorted(self.row.right)}"]
         return [] if self._stage.poller.current() & self.row.tolerated else self._astray(self.row.right)

@@ -25,6 +25,7 @@ class Control(enum.Enum):
 
     SOONER = enum.auto()
     NO_SOONER = enum.auto()
+    ANY = enum.auto()  # its time is only reported, and its list may stay wrong
 
 
 @dataclass(frozen=True)
@@ -105,7 +106,7 @@ LOSSES = [
         lambda stage: stage.make(A.name, "failing"), BC, seconds=None, failures=18, costlier={"nginx": 70},
         tolerated=frozenset([A.name]), consul=False),
     Row("12", "an instance with an HTTP check hangs", THREE_CHECKED,
-        lambda stage: stage.freeze(A.name, programs=("instance",)), BC, seconds=8, failures=10),
+        lambda stage: stage.freeze(A.name, programs=("instance",)), BC, seconds=3.5, failures=10),
     Row("13", "an instance is killed with its agent", THREE,
         lambda stage: stage.kill(A.name), BC, seconds=AT_ONCE, failures=1, clients=ALL_CLIENTS, control=Control.SOONER),
     Row("14", "a host vanishes", THREE,
@@ -243,4 +244,35 @@ EDGES = [
              also=(figures.probes(most=4),)),
 ]
 
-ROWS = [*LOSSES, *LISTS, *VOTERS, *EDGES]
+
+def pause_repeatedly(stage: Stage) -> None:
+    host = stage.network.hosts[A.name]
+    for _ in range(8):
+        host.freeze("instance")
+        time.sleep(2)
+        host.thaw("instance")
+        time.sleep(2.7)
+
+
+def abandon_handover(stage: Stage) -> None:
+    stage.network.hosts[A.name].stop("agent", stage.agents.restart_signal())
+
+
+WITNESSES = [
+    list_row("frozen", "two of three instances with HTTP checks freeze with their agents", small(http_check=True),
+             lambda stage: stage.freeze(A.name, C.name), {B.name}, seconds=8, control=Control.SOONER, window=25),
+    list_row("4-http", "row 4 with HTTP checks †", Layout([*THREE_CHECKED.nodes, W1, W2], (FAILOVER,)),
+             lambda stage: stage.freeze(*ABC), WEST, seconds=8, control=Control.ANY, window=25),
+    list_row("handover", "an agent does not return from a handover; then its instance is killed", SMALL,
+             lambda stage: stage.kill(A.name, programs=("instance",)), BC, seconds=3, prelude=abandon_handover, control=Control.ANY),
+    list_row("mesh", "a proxy accepts the reader's connections to two of three hosts; then they vanish", SMALL,
+             lambda stage: stage.vanish(A.name, C.name), {B.name}, seconds=TTL + 1, control=Control.ANY, window=25,
+             prelude=lambda stage: stage.intercept(A.name, C.name)),
+    list_row("pause", "an instance with an HTTP check pauses for 2 s, eight times", small(http_check=True),
+             pause_repeatedly, set(ABC), seconds=NEVER_WRONG, consul=True, window=40, also=(figures.unlisted(A.name),)),
+    list_row("loss", "10 % of the packets to and from all three hosts are lost", THREE_CHECKED,
+             lambda stage: stage.network.lose_packets([stage.network.hosts[name] for name in ABC], 10), set(ABC),
+             seconds=NEVER_WRONG, consul=True, window=40, also=(figures.unlisted(*ABC),)),
+]
+
+ROWS = [*LOSSES, *LISTS, *WITNESSES, *VOTERS, *EDGES]

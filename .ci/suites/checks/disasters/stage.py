@@ -13,6 +13,7 @@ from .network import Host, listens
 from .observers import DEADLINE_SECONDS, REQUESTS_PER_SECOND, Capture, ListPoller, Load, Repetition, stop
 
 DRAIN_SECONDS = 3
+MESH_PORT = 15001
 
 
 class Stage:
@@ -89,6 +90,13 @@ class Stage:
 
     def isolate(self, *names: str) -> None:
         self.network.isolate(self._lose(names))
+
+    def intercept(self, *names: str) -> None:
+        """Redirects the gateway's connections to any port of these hosts to a proxy on its own host, as a mesh does."""
+        self.gateway.start("mesh", sys.executable, "-m", "http.server", str(MESH_PORT))
+        addresses = ", ".join(host.address for host in self._hosts(names))
+        self.gateway.run("nft", f"table ip mesh {{ chain out {{ type nat hook output priority -100; "
+                                f"ip daddr {{ {addresses} }} ip protocol tcp redirect to :{MESH_PORT}; }}; }}")
 
     def cut_from_voters(self, name: str) -> None:
         self.network.cut([self.network.hosts[name]], self.agents.voters("east"))
