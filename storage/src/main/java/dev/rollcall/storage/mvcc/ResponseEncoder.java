@@ -168,6 +168,15 @@ public final class ResponseEncoder implements AutoCloseable {
         return bytes;
     }
 
+    /** Makes the response a field of another message, whose other fields are given. Call it before {@link #read}. */
+    public ResponseEncoder nestIn(MessageLite outer, int field) {
+        pieces.addFirst(new Piece(prefix(field, size)));
+        pieces.addFirst(new Piece(outer.toByteArray()));
+        size = pieces.stream().mapToLong(Piece::bytes).sum();
+        remaining = size;
+        return this;
+    }
+
     /** Size of the whole message. */
     public long size() {
         return size;

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.server;
 
+import com.google.protobuf.Message;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.join.MemberQuery;
 import dev.rollcall.agent.store.autopilot.AgentOffer;
@@ -11,6 +12,7 @@ import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.storeclient.AuthenticatedBackend;
 import dev.rollcall.agent.storeclient.EtcdClient;
 import dev.rollcall.agent.storeclient.concurrency.ConcurrencyBackend;
+import dev.rollcall.agent.transport.agents.StoreDescription;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
@@ -172,10 +174,14 @@ final class AutoRole implements AgentRole {
             }
             // Two agents without a store must not forward to each other. The other agent finds the members in this
             // list.
-            MemberListResponse.Builder list = MemberListResponse.newBuilder().addAllMembers(members);
-            return method == EtcdMethod.MEMBER_LIST && list.getMembersCount() > 0
-                    ? Future.succeededFuture(list.build().toByteArray())
-                    : Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
+            List<Member> known = members;
+            if (known.isEmpty() || (method != EtcdMethod.MEMBER_LIST && method != EtcdMethod.DESCRIBE_STORE)) {
+                return Future.failedFuture(EtcdError.NOT_SUPPORTED_FOR_LEARNER.exception());
+            }
+            Message.Builder list = method == EtcdMethod.MEMBER_LIST
+                    ? MemberListResponse.newBuilder().addAllMembers(known)
+                    : StoreDescription.newBuilder().addAllMembers(known);
+            return Future.succeededFuture(list.build().toByteArray());
         }
 
         /** If only other agents without a store respond, their refusal says nothing about this agent. */

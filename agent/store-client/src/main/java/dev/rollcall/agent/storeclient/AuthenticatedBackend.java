@@ -1,6 +1,7 @@
 package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.transport.agents.FollowResponse;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
@@ -141,7 +142,7 @@ public final class AuthenticatedBackend implements Backend {
         // Logs in when the stream is refused, so that its caller succeeds when it opens the stream again.
         return backend.open(method, with(used, context), new StreamSink() {
             /** A refused watch is not an error of its stream, but the reason in its first response. */
-            private boolean awaitsWatch = method == EtcdMethod.WATCH;
+            private boolean awaitsWatch = method == EtcdMethod.WATCH || method == EtcdMethod.FOLLOW;
 
             private void refused(String reason) {
                 if (needsLogin(reason)) {
@@ -154,7 +155,10 @@ public final class AuthenticatedBackend implements Backend {
                 if (awaitsWatch) {
                     awaitsWatch = false;
                     try {
-                        refused(WatchResponse.parseFrom(message).getCancelReason());
+                        WatchResponse first = method == EtcdMethod.FOLLOW
+                                ? FollowResponse.parseFrom(message).getWatch()
+                                : WatchResponse.parseFrom(message);
+                        refused(first.getCancelReason());
                     } catch (InvalidProtocolBufferException e) {
                         // The receiver reports it.
                     }

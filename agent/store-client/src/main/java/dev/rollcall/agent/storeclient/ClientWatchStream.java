@@ -1,11 +1,9 @@
 package dev.rollcall.agent.storeclient;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.registry.platform.heap.HeapShares;
@@ -62,12 +60,6 @@ public final class ClientWatchStream implements StreamSink {
 
     static WatchCreateRequest.Builder request(KeyRange range) {
         return WatchCreateRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end());
-    }
-
-    /** Returns a request with an empty range, which a server without this field refuses. */
-    static WatchCreateRequest.Builder request(PrivateField field, long value) {
-        ByteString any = ByteString.copyFromUtf8("lease");
-        return WatchCreateRequest.newBuilder().setKey(any).setRangeEnd(any).setUnknownFields(field.with(value));
     }
 
     void begin(Supplier<StreamCall> call, WatchCreateRequest.Builder keys) {

@@ -3,11 +3,13 @@ package dev.rollcall.agent.storeclient;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import dev.rollcall.agent.transport.agents.Whereabouts;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StreamCall;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.KeyValue;
@@ -24,7 +26,6 @@ import dev.rollcall.storage.api.RangeResponse;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.api.TxnResponse;
 import dev.rollcall.storage.api.WatchCreateRequest;
-import dev.rollcall.storage.api.WatchResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -48,9 +49,10 @@ public final class EtcdClient {
 
     private final Context context;
     private final Backend backend;
+    private final AgentCalls calls;
     private final SharedKeepAlive keepAlive;
     private SharedWatchStream watchStream;
-    private volatile @Nullable BiConsumer<List<String>, Boolean> onMissingAgents;
+    private volatile BiConsumer<List<String>, Boolean> onMissingAgents = (keys, missing) -> {};
 
     /**
      * All pairs with a prefix.
@@ -68,8 +70,9 @@ public final class EtcdClient {
     EtcdClient(Vertx vertx, Backend backend, long renewalTimeoutMs) {
         this.context = vertx.getOrCreateContext();
         this.backend = backend;
-        this.watchStream = new SharedWatchStream(backend, this::noticeReceived);
-        this.keepAlive = new SharedKeepAlive(vertx, backend, renewalTimeoutMs, new Random());
+        this.calls = new AgentCalls(backend);
+        this.watchStream = new SharedWatchStream(calls, this::noticeReceived);
+        this.keepAlive = new SharedKeepAlive(vertx, calls, renewalTimeoutMs, new Random());
     }
 
     /** Writes a key. */
@@ -134,6 +137,11 @@ public final class EtcdClient {
                 .compose(response -> Requests.parseResponse(parser, response)));
     }
 
+    /** Reads ranges at one revision, with the id of the store. */
+    Future<List<RangePage>> read(List<RangeRequest> ranges, CallContext context) {
+        return onLoop(() -> calls.read(ranges, context));
+    }
+
     /** Grants a lease. */
     public Future<LeaseGrantResponse> grant(long ttlSeconds) {
         var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds);
@@ -171,54 +179,42 @@ public final class EtcdClient {
      * @param fromRevision first revision; 0 for events from now on
      */
     public Watch watch(KeyRange range, long fromRevision, WatchListener listener) {
-        return watch(ClientWatchStream.request(range), fromRevision, listener);
+        return watch(ClientWatchStream.request(range), 0, fromRevision, listener);
     }
 
-    /** Watches the keys of a lease; see {@link PrivateField#WATCHED_LEASE}. */
+    /** Watches the keys that have a lease before or after their change. */
     public Watch watchLease(long leaseId, long fromRevision, WatchListener listener) {
-        return watch(ClientWatchStream.request(PrivateField.WATCHED_LEASE, leaseId), fromRevision, listener);
+        return watch(WatchCreateRequest.newBuilder(), leaseId, fromRevision, listener);
     }
 
-    private Watch watch(WatchCreateRequest.Builder keys, long fromRevision, WatchListener listener) {
-        keys.mergeUnknownFields(PrivateField.STORE_ID.with(1));
+    private Watch watch(WatchCreateRequest.Builder keys, long leaseId, long fromRevision, WatchListener listener) {
         ClientWatchStream watch = new ClientWatchStream(listener, fromRevision);
-        if (onMissingAgents != null) {
-            keys.mergeUnknownFields(PrivateField.AGENT_MISSING.with(1));
-        }
         context.runOnContext(v -> {
             if (watchStream.isEnded()) {
-                watchStream = new SharedWatchStream(backend, this::noticeReceived);
+                watchStream = new SharedWatchStream(calls, this::noticeReceived);
             }
-            watch.begin(() -> watchStream.add(watch), keys);
+            watch.begin(() -> watchStream.add(watch, leaseId), keys);
         });
         return handleOf(watch);
     }
 
-    /**
-     * Asks for {@link PrivateField#ADMISSION}. The listener gets an empty list of events when it is granted. It has a stream of its own,
-     * because older versions of etcd stop serving a stream after they have denied a watch.
-     */
-    public Watch askForAdmission(WatchListener listener) {
-        ClientWatchStream watch = new ClientWatchStream(listener, 1);
-        CallContext withLeader = CallContext.internal(true, 0);
-        context.runOnContext(v -> watch.begin(
-                () -> backend.open(EtcdMethod.WATCH, withLeader, watch),
-                ClientWatchStream.request(PrivateField.ADMISSION, 1)));
-        return handleOf(watch);
+    /** Takes a place in the queue of the voter, and returns the action that gives it back. The sink gets the responses of Admit. */
+    public Runnable askForAdmission(StreamSink sink) {
+        Future<StreamCall> opened = onLoop(() -> {
+            StreamCall call = backend.open(EtcdMethod.ADMIT, CallContext.internal(true, 0), sink);
+            call.message(new byte[0]);
+            return Future.succeededFuture(call);
+        });
+        return () -> opened.onSuccess(call -> context.runOnContext(v -> call.cancel()));
     }
 
-    /** Makes later watches ask for {@link PrivateField#AGENT_MISSING}. The listener gets keys, and whether their agent is missing. */
+    /** Sets the listener that gets the keys of watched instances, and whether their agent is missing or has returned. */
     public void onMissingAgents(BiConsumer<List<String>, Boolean> listener) {
         onMissingAgents = listener;
     }
 
-    private void noticeReceived(WatchResponse response) {
-        BiConsumer<List<String>, Boolean> listener = onMissingAgents;
-        boolean missing = PrivateField.AGENT_MISSING.isIn(response);
-        String keys = (missing ? PrivateField.AGENT_MISSING : PrivateField.AGENT_RETURNED).textOf(response);
-        if (listener != null && !keys.isEmpty()) {
-            listener.accept(keys.lines().toList(), missing);
-        }
+    private void noticeReceived(Whereabouts agent) {
+        onMissingAgents.accept(agent.getKeysList(), agent.getMissing());
     }
 
     private Watch handleOf(ClientWatchStream watch) {

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.transport.agents.KeepLeasesResponse;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
@@ -21,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A LeaseKeepAlive stream that tolerates unresponsive endpoints. Renewals are idempotent, so one without a response within a
+ * A LeaseKeepAlive or KeepLeases stream that tolerates unresponsive endpoints. Renewals are idempotent, so one without a response within a
  * fifth of the TTL is also sent to a second endpoint, then to a third. The first response is used, and its endpoint keeps
  * the stream.
  *
@@ -61,6 +63,7 @@ final class HedgedKeepAlive implements StreamCall {
     }
 
     private final Vertx vertx;
+    private final EtcdMethod method;
     private final EndpointSet endpoints;
     private final Opener opener;
     private final StreamSink sink;
@@ -83,7 +86,9 @@ final class HedgedKeepAlive implements StreamCall {
      * @param sink receives the responses
      * @param ttlSeconds the shortest of the leases that it will renew; 0 if that is unknown
      */
-    HedgedKeepAlive(Vertx vertx, EndpointSet endpoints, Opener opener, StreamSink sink, long ttlSeconds) {
+    HedgedKeepAlive(
+            Vertx vertx, EtcdMethod method, EndpointSet endpoints, Opener opener, StreamSink sink, long ttlSeconds) {
+        this.method = method;
         this.ttlKnown = ttlSeconds > 0;
         this.shortestTtlMs = ttlKnown ? TimeUnit.SECONDS.toMillis(ttlSeconds) : FIRST_HEDGE_MS * PARTS_OF_TTL;
         this.vertx = vertx;
@@ -247,7 +252,9 @@ final class HedgedKeepAlive implements StreamCall {
             }
             LeaseKeepAliveResponse renewed;
             try {
-                renewed = LeaseKeepAliveResponse.parseFrom(response);
+                renewed = method == EtcdMethod.KEEP_LEASES
+                        ? KeepLeasesResponse.parseFrom(response).getRenewal()
+                        : LeaseKeepAliveResponse.parseFrom(response);
             } catch (InvalidProtocolBufferException e) {
                 HedgedKeepAlive.this.end(
                         new EtcdException(GrpcStatus.INTERNAL, "invalid keep-alive response: " + e.getMessage()));

@@ -1,14 +1,9 @@
 package dev.rollcall.agent.storeclient;
 
-import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.RangeRequest;
-import dev.rollcall.storage.api.RangeResponse;
-import dev.rollcall.storage.api.RequestOp;
-import dev.rollcall.storage.api.TxnRequest;
-import dev.rollcall.storage.api.TxnResponse;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -21,15 +16,14 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * Sends the reads that an event loop requests together as one transaction. At its start and after an outage, an agent needs one for
+ * Sends the reads that an event loop requests together in one call. At its start and after an outage, an agent needs one for
  * each of its services. Thread-safe.
  */
 public final class RangeBatches {
     /** Half of the operations that a store permits by default. */
     private static final int MAX_READS = 64;
 
-    private record Waiting(
-            RangeRequest request, Supplier<Future<RangeResponse>> alone, Promise<RangeResponse> response) {}
+    private record Waiting(RangeRequest request, Supplier<Future<RangePage>> alone, Promise<RangePage> response) {}
 
     private final EtcdClient client;
     private final Map<Context, List<Waiting>> batches = new HashMap<>();
@@ -38,12 +32,14 @@ public final class RangeBatches {
         this.client = client;
     }
 
-    public Future<RangeResponse> read(RangeRequest request) {
-        return read(request, () -> client.call(EtcdMethod.RANGE, request, RangeResponse.parser()));
+    public Future<RangePage> read(RangeRequest request) {
+        return read(
+                request,
+                () -> client.read(List.of(request), CallContext.INTERNAL).map(pages -> pages.get(0)));
     }
 
-    /** @param alone reads the range if it has no company, or if the store refuses the transaction */
-    Future<RangeResponse> read(RangeRequest request, Supplier<Future<RangeResponse>> alone) {
+    /** @param alone reads the range if it has no company, or if the store refuses them together */
+    Future<RangePage> read(RangeRequest request, Supplier<Future<RangePage>> alone) {
         Context context = Vertx.currentContext();
         if (context == null || request.getSerializable()) {
             return alone.get();
@@ -75,20 +71,16 @@ public final class RangeBatches {
             sendEach(batch);
             return;
         }
-        TxnRequest.Builder txn = StoreIds.ask(TxnRequest.newBuilder());
-        batch.forEach(waiting -> txn.addSuccess(RequestOp.newBuilder().setRequestRange(waiting.request())));
-        client.call(EtcdMethod.TXN, txn.build(), TxnResponse.parser(), RangeScan.SEVERAL_KEYS)
-                .onComplete((response, cause) -> {
+        client.read(batch.stream().map(Waiting::request).toList(), RangeScan.SEVERAL_KEYS)
+                .onComplete((pages, cause) -> {
                     if (cause instanceof EtcdException error && error.code() == GrpcStatus.UNAVAILABLE) {
                         batch.forEach(waiting -> waiting.response().fail(cause));
-                    } else if (cause != null || response.getResponsesCount() != batch.size()) {
+                    } else if (cause != null || pages.size() != batch.size()) {
                         // The store may limit transactions or refuse one of the ranges, or the response is too large.
                         sendEach(batch);
                     } else {
                         for (int i = 0; i < batch.size(); i++) {
-                            RangeResponse.Builder range = response.getResponses(i).getResponseRange().toBuilder();
-                            range.setHeader(response.getHeader());
-                            batch.get(i).response().complete(range.build());
+                            batch.get(i).response().complete(pages.get(i));
                         }
                     }
                 });

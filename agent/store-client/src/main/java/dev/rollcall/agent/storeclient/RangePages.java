@@ -1,7 +1,6 @@
 package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.ByteString;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -33,7 +32,7 @@ public final class RangePages {
     private final int maxKeys;
     private final Backoff retries = new Backoff(100, 3_000, new Random());
     private boolean done;
-    /** 0 for etcd. A restored store can have the same revision with other content. */
+    /** See {@link RangePage#storeId}. */
     private long storeId;
 
     /**
@@ -50,9 +49,6 @@ public final class RangePages {
         this.scan = scan;
         this.maxKeys = maxKeys;
         this.request = range.request().setLimit(firstKeys).setSerializable(stale);
-        if (scan.continuesLists() && !stale) {
-            StoreIds.ask(request);
-        }
     }
 
     /** Revision of the store that the pages show; 0 before the first one. */
@@ -86,8 +82,8 @@ public final class RangePages {
                 });
     }
 
-    private Future<RangeResponse> laterPage(long beganNanos) {
-        return scan.page(request.build()).recover(cause -> {
+    private Future<RangePage> laterPage(long beganNanos) {
+        return scan.read(request.build()).recover(cause -> {
             boolean outage = cause instanceof EtcdException error && error.code() == GrpcStatus.UNAVAILABLE;
             return outage && storeId != 0 && System.nanoTime() - beganNanos < OUTAGE_NANOS
                     ? scan.pause(retries.nextDelayMs()).compose(due -> laterPage(beganNanos))
@@ -95,12 +91,12 @@ public final class RangePages {
         });
     }
 
-    private Future<RangeResponse> ofSameStore(RangeResponse page) {
+    private Future<RangeResponse> ofSameStore(RangePage page) {
         long before = storeId;
-        storeId = StoreIds.of(page.getHeader());
+        storeId = page.storeId();
         retries.reset();
         return before == 0 || before == storeId
-                ? Future.succeededFuture(page)
+                ? Future.succeededFuture(page.keys())
                 : Future.failedFuture(EtcdError.COMPACTED.exception());
     }
 

@@ -44,15 +44,11 @@ public final class RangeScan {
         return new RangeScan(client, true, batches);
     }
 
-    boolean continuesLists() {
-        return batches != null;
-    }
-
     /** Like {@link #page}, for the first one of a list. */
-    Future<RangeResponse> firstPage(RangeRequest request) {
+    Future<RangePage> firstPage(RangeRequest request) {
         return batches == null
-                ? page(request)
-                : batches.read(request, () -> page(request)).map(RangeScan::shortened);
+                ? read(request)
+                : batches.read(request, () -> read(request)).map(RangeScan::shortened);
     }
 
     /** Whether a response was refused because of its size, so that the same request would fail again. */
@@ -73,18 +69,25 @@ public final class RangeScan {
 
     /** Reads one page. It has fewer keys than the limit of the request if they are too large for the memory that is free. */
     public Future<RangeResponse> page(RangeRequest request) {
+        return read(request).map(RangePage::keys);
+    }
+
+    /** Like {@link #page}. The pages of a mirror have the id of the store, unless they may be stale. */
+    Future<RangePage> read(RangeRequest request) {
         CallContext context = request.getLimit() > 1 ? SEVERAL_KEYS : CallContext.INTERNAL;
-        return client.call(EtcdMethod.RANGE, request, RangeResponse.parser(), context)
-                .map(RangeScan::shortened)
-                .recover(cause -> {
-                    if ((isTooLarge(cause) || EtcdError.TOO_MANY_REQUESTS.matches(cause)) && request.getLimit() > 1) {
-                        long fewer = Math.max(1, request.getLimit() / 4);
-                        return page(request.toBuilder().setLimit(fewer).build());
-                    }
-                    return omitsLargeValues && isTooLarge(cause) && !request.getKeysOnly()
-                            ? page(request.toBuilder().setKeysOnly(true).build())
-                            : Future.failedFuture(cause);
-                });
+        Future<RangePage> page = batches != null && !request.getSerializable()
+                ? client.read(List.of(request), context).map(pages -> pages.get(0))
+                : client.call(EtcdMethod.RANGE, request, RangeResponse.parser(), context)
+                        .map(keys -> new RangePage(keys, 0));
+        return page.map(RangeScan::shortened).recover(cause -> {
+            if ((isTooLarge(cause) || EtcdError.TOO_MANY_REQUESTS.matches(cause)) && request.getLimit() > 1) {
+                long fewer = Math.max(1, request.getLimit() / 4);
+                return read(request.toBuilder().setLimit(fewer).build());
+            }
+            return omitsLargeValues && isTooLarge(cause) && !request.getKeysOnly()
+                    ? read(request.toBuilder().setKeysOnly(true).build())
+                    : Future.failedFuture(cause);
+        });
     }
 
     /**
@@ -100,18 +103,21 @@ public final class RangeScan {
     }
 
     /** Drops the end of a page whose values were larger than expected, because its receiver makes further copies. */
-    private static RangeResponse shortened(RangeResponse page) {
+    private static RangePage shortened(RangePage read) {
+        RangeResponse page = read.keys();
         long bytes = 0;
         for (int keys = 0; keys < page.getKvsCount(); keys++) {
             bytes += page.getKvs(keys).getSerializedSize();
             if (keys > 0 && bytes > 2 * PAGE_BYTES) {
-                return page.toBuilder()
-                        .clearKvs()
-                        .addAllKvs(page.getKvsList().subList(0, keys))
-                        .setMore(true)
-                        .build();
+                return new RangePage(
+                        page.toBuilder()
+                                .clearKvs()
+                                .addAllKvs(page.getKvsList().subList(0, keys))
+                                .setMore(true)
+                                .build(),
+                        read.storeId());
             }
         }
-        return page;
+        return read;
     }
 }

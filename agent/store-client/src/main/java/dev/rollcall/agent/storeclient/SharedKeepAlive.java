@@ -1,10 +1,8 @@
 package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.agents.KeepLeasesResponse;
 import dev.rollcall.agent.transport.call.CallContext;
-import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.client.balance.Backoff;
@@ -12,7 +10,6 @@ import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
-import dev.rollcall.storage.api.LeaseKeepAliveResponse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -29,7 +26,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews all leases over one LeaseKeepAlive stream. Responses name their lease, and arrive in the order of the requests for
+ * Renews all leases over one KeepLeases stream. Responses name their lease, and arrive in the order of the requests for
  * that lease. When the stream breaks, its pending renewals fail and the next renewal opens a new stream after a backoff.
  * Confined to one event loop.
  */
@@ -53,7 +50,7 @@ final class SharedKeepAlive {
     }
 
     private final Vertx vertx;
-    private final Backend backend;
+    private final AgentCalls calls;
     private final long timeoutMs;
     private final Backoff backoff;
     private final Map<Long, Deque<Renewal>> pending = new HashMap<>();
@@ -73,9 +70,9 @@ final class SharedKeepAlive {
      *
      * @param timeoutMs timeout of each renewal
      */
-    SharedKeepAlive(Vertx vertx, Backend backend, long timeoutMs, RandomGenerator random) {
+    SharedKeepAlive(Vertx vertx, AgentCalls calls, long timeoutMs, RandomGenerator random) {
         this.vertx = vertx;
-        this.backend = backend;
+        this.calls = calls;
         this.timeoutMs = timeoutMs;
         this.backoff = new Backoff(FIRST_BACKOFF_MS, MAX_BACKOFF_MS, random);
     }
@@ -119,7 +116,7 @@ final class SharedKeepAlive {
             unsent.remove(renewal);
             renewal.sent = true;
             var request = LeaseKeepAliveRequest.newBuilder().setID(renewal.leaseId);
-            stream.message(StoreIds.ask(request).build().toByteArray());
+            stream.message(request.build().toByteArray());
         }
     }
 
@@ -135,7 +132,7 @@ final class SharedKeepAlive {
         backoffDue = true;
         Responses sink = new Responses();
         responses = sink;
-        StreamCall opened = backend.open(EtcdMethod.LEASE_KEEP_ALIVE, REQUIRE_LEADER, sink);
+        StreamCall opened = calls.keepLeases(REQUIRE_LEADER, sink);
         if (responses != sink) {
             // The stream ended while it was being opened.
             return false;
@@ -151,21 +148,21 @@ final class SharedKeepAlive {
     }
 
     private void receive(byte[] message) {
-        LeaseKeepAliveResponse response;
+        KeepLeasesResponse response;
         try {
-            response = LeaseKeepAliveResponse.parseFrom(message);
+            response = KeepLeasesResponse.parseFrom(message);
         } catch (InvalidProtocolBufferException e) {
             drop(new EtcdException(GrpcStatus.INTERNAL, "invalid keep-alive response: " + e.getMessage()));
             return;
         }
         backoffDue = false;
         backoff.reset();
-        Deque<Renewal> renewals = pending.get(response.getID());
+        Deque<Renewal> renewals = pending.get(response.getRenewal().getID());
         Renewal renewal = renewals == null ? null : renewals.peek();
         if (renewal != null && renewal.sent) {
             remove(renewal);
-            renewal.outcome.complete(response.getTTL());
-            if (StoreIds.of(response.getHeader()) != 0) {
+            renewal.outcome.complete(response.getRenewal().getTTL());
+            if (response.getCurrent()) {
                 onCurrent.accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - renewal.askedNanos) + 1);
             }
         }

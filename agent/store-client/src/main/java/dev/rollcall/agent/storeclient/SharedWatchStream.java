@@ -1,9 +1,11 @@
 package dev.rollcall.agent.storeclient;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.agents.FollowRequest;
+import dev.rollcall.agent.transport.agents.FollowResponse;
+import dev.rollcall.agent.transport.agents.Whereabouts;
 import dev.rollcall.agent.transport.call.CallContext;
-import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdException;
@@ -22,7 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Watch call that carries many watches. It ends with its last watch, and all watches end with it. Confined to one event
+ * One Follow call that carries many watches. It ends with its last watch, and all watches end with it. Confined to one event
  * loop.
  */
 final class SharedWatchStream implements StreamSink {
@@ -31,8 +33,8 @@ final class SharedWatchStream implements StreamSink {
 
     private static final long NO_ID = -1;
 
-    private final Backend backend;
-    private final Consumer<WatchResponse> onNotice;
+    private final AgentCalls calls;
+    private final Consumer<Whereabouts> onNotice;
     private final Set<Slot> slots = new LinkedHashSet<>();
     /** The server responds to requests in order, and a refusal has no watch id. */
     private final Deque<Slot> creating = new ArrayDeque<>();
@@ -41,22 +43,25 @@ final class SharedWatchStream implements StreamSink {
     private @Nullable StreamCall stream;
     private boolean ended;
 
-    /** @param onNotice gets the responses that belong to no watch */
-    SharedWatchStream(Backend backend, Consumer<WatchResponse> onNotice) {
+    SharedWatchStream(AgentCalls calls, Consumer<Whereabouts> onNotice) {
         this.onNotice = onNotice;
-        this.backend = backend;
+        this.calls = calls;
     }
 
     boolean isEnded() {
         return ended;
     }
 
-    /** Returns the call of a watch, which takes one message: the request that creates it. */
-    StreamCall add(ClientWatchStream watch) {
-        Slot slot = new Slot(watch);
+    /**
+     * Returns the call of a watch, which takes one message: the request that creates it.
+     *
+     * @param leaseId whose keys are watched; 0 for those of the request
+     */
+    StreamCall add(ClientWatchStream watch, long leaseId) {
+        Slot slot = new Slot(watch, leaseId);
         slots.add(slot);
         if (stream == null) {
-            stream = backend.open(EtcdMethod.WATCH, REQUIRE_LEADER, this);
+            stream = calls.follow(REQUIRE_LEADER, this);
         }
         return slot;
     }
@@ -92,7 +97,12 @@ final class SharedWatchStream implements StreamSink {
             return;
         }
         try {
-            receive(WatchResponse.parseFrom(message));
+            FollowResponse response = FollowResponse.parseFrom(message);
+            if (response.hasWatch()) {
+                receive(response.getWatch());
+            } else if (response.hasAgent()) {
+                onNotice.accept(response.getAgent());
+            }
         } catch (InvalidProtocolBufferException e) {
             abort(new EtcdException(GrpcStatus.INTERNAL, "invalid watch response: " + e.getMessage()));
         }
@@ -101,7 +111,6 @@ final class SharedWatchStream implements StreamSink {
     private void receive(WatchResponse response) {
         Slot slot = response.getCreated() ? creating.poll() : created.get(response.getWatchId());
         if (slot == null) {
-            onNotice.accept(response);
             return;
         }
         if (response.getCanceled()) {
@@ -130,24 +139,30 @@ final class SharedWatchStream implements StreamSink {
         open.forEach(slot -> slot.watch.end(error));
     }
 
-    private void write(byte[] message) {
+    private void write(WatchRequest request, long leaseId) {
         if (!ended && stream != null) {
-            stream.message(message);
+            stream.message(FollowRequest.newBuilder()
+                    .setWatch(request)
+                    .setLease(leaseId)
+                    .build()
+                    .toByteArray());
         }
     }
 
     private final class Slot implements StreamCall {
         private final ClientWatchStream watch;
+        private final long leaseId;
         private long id = NO_ID;
 
-        private Slot(ClientWatchStream watch) {
+        private Slot(ClientWatchStream watch, long leaseId) {
+            this.leaseId = leaseId;
             this.watch = watch;
         }
 
         @Override
         public void message(byte[] create) {
             creating.add(this);
-            write(create);
+            write(Requests.parse(WatchRequest.parser(), create), leaseId);
         }
 
         @Override
@@ -166,7 +181,7 @@ final class SharedWatchStream implements StreamSink {
         private void cancelAtServer() {
             if (created.remove(id) != null) {
                 var cancel = WatchCancelRequest.newBuilder().setWatchId(id);
-                write(WatchRequest.newBuilder().setCancelRequest(cancel).build().toByteArray());
+                write(WatchRequest.newBuilder().setCancelRequest(cancel).build(), 0);
             }
         }
     }

@@ -49,6 +49,9 @@ public final class Upstream implements Backend {
     /** Far more than the members of a cluster. */
     private static final int MAX_ENDPOINTS = 32;
 
+    /** The streams that this process opens again when they end. */
+    private static final Set<EtcdMethod> MOVABLE = Set.of(EtcdMethod.WATCH, EtcdMethod.FOLLOW, EtcdMethod.ADMIT);
+
     private final Vertx vertx;
     private final ClientOptions options;
     private final Random random;
@@ -306,16 +309,17 @@ public final class Upstream implements Backend {
     @Override
     public StreamCall open(EtcdMethod method, CallContext context, StreamSink sink) {
         activate();
-        if (method == EtcdMethod.LEASE_KEEP_ALIVE && set.size() > 1) {
+        if ((method == EtcdMethod.LEASE_KEEP_ALIVE || method == EtcdMethod.KEEP_LEASES) && set.size() > 1) {
             return new HedgedKeepAlive(
                     vertx,
+                    method,
                     set,
                     (round, lane) -> open(method, context, round, lane),
                     sink,
                     context.isInternal() ? shortestOwnTtl.get() : 0);
         }
         ClientStream stream = open(method, context, set.new Round(), sink);
-        if (method == EtcdMethod.WATCH && context.isInternal()) {
+        if (MOVABLE.contains(method) && context.isInternal()) {
             ownWatches.removeIf(watch -> watch.stream().isEnded());
             ownWatches.add(new OwnWatch(vertx.getOrCreateContext(), stream));
         }

@@ -5,12 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.storeclient.fixture.MemoryBackend;
 import dev.rollcall.agent.storeclient.fixture.ServerFixture;
+import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.client.fixture.Await;
+import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
+import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,6 +65,24 @@ class EtcdClientTest {
                 })));
 
         assertEquals(List.of("page", "timer", "page"), steps.stream().limit(3).toList());
+    }
+
+    @Test
+    void readsPlainlyOnlyWhileAStreamHasHadToFallBack() {
+        List<RangeRequest> any = List.of(KeyRange.prefix("k").request().build());
+        Supplier<Long> storeId = () -> ServerFixture.await(client.read(any, CallContext.INTERNAL))
+                .get(0)
+                .storeId();
+        assertEquals(0, storeId.get());
+        long lease = ServerFixture.await(client.grant(20)).getID();
+        assertEquals(20, ServerFixture.await(client.renew(lease)));
+
+        backend.store().setStoreId(7);
+        assertEquals(0, storeId.get());
+        assertEquals(0, backend.executions(EtcdMethod.READ_RANGES));
+
+        backend.endStreams(EtcdError.STOPPED.exception());
+        Await.until("the next server is asked again", () -> storeId.get() == 7);
     }
 
     @Test

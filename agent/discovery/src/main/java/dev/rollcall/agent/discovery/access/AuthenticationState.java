@@ -115,7 +115,8 @@ public final class AuthenticationState {
         return new UnaryInterceptor(own, (method, request, context) -> {
             Future<byte[]> response = own.unary(method, request, context);
             // etcd serves some other methods without a user.
-            return (method == EtcdMethod.RANGE || method == EtcdMethod.TXN) && caughtUp.getAsBoolean()
+            return (method == EtcdMethod.RANGE || method == EtcdMethod.TXN || method == EtcdMethod.READ_RANGES)
+                            && caughtUp.getAsBoolean()
                     ? response.onComplete(ended -> learn(ended.cause(), ofMember.get(), token.get()))
                     : response;
         });

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.discovery.access;
 
+import dev.rollcall.agent.transport.agents.ReadRangesRequest;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.call.EtcdMethod;
@@ -74,10 +75,14 @@ public record StoreRefusals(Gate gate, Identities identities, Refusals refusals)
                             && keys.get(0).startsWith(AgentRecord.PREFIX)
                             && keys.get(1).equals(keys.get(0) + AgentRecord.ALIVE));
         }
-        return method == EtcdMethod.RANGE
-                && List.of(SESSIONS, HEALTH_KEY)
-                        .contains(Requests.parse(RangeRequest.parser(), request)
-                                .getKey()
-                                .toStringUtf8());
+        if (method == EtcdMethod.READ_RANGES) {
+            return Requests.parse(ReadRangesRequest.parser(), request).getRangesList().stream()
+                    .anyMatch(StoreRefusals::isRoutine);
+        }
+        return method == EtcdMethod.RANGE && isRoutine(Requests.parse(RangeRequest.parser(), request));
+    }
+
+    private static boolean isRoutine(RangeRequest range) {
+        return List.of(SESSIONS, HEALTH_KEY).contains(range.getKey().toStringUtf8());
     }
 }

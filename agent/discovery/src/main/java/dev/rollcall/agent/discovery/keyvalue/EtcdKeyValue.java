@@ -7,9 +7,9 @@ import dev.rollcall.agent.storeclient.KeyRange;
 import dev.rollcall.agent.storeclient.RangeBatches;
 import dev.rollcall.agent.storeclient.RangeScan;
 import dev.rollcall.agent.storeclient.WatchListener;
+import dev.rollcall.agent.transport.agents.DigestLeaseRequest;
+import dev.rollcall.agent.transport.agents.LeaseDigest;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.core.store.KeyValueException;
@@ -20,7 +20,6 @@ import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.GrpcStatus;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
-import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
 import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import io.vertx.core.Future;
@@ -70,7 +69,7 @@ public final class EtcdKeyValue implements KeyValue {
     /** A response that is too large counts as compacted, because only a new list gets past it. */
     @Override
     public Future<Sample> sample(Range range, long minModRevision) {
-        RangeRequest request = StoreIds.ask(KeyValueMessages.range(range).toBuilder())
+        RangeRequest request = KeyValueMessages.range(range).toBuilder()
                 .setMinModRevision(minModRevision)
                 .build();
         return translated(batches.read(request)
@@ -161,17 +160,9 @@ public final class EtcdKeyValue implements KeyValue {
 
     @Override
     public Future<LeaseState> leaseState(long leaseId) {
-        var request =
-                LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setUnknownFields(PrivateField.LEASE_DIGEST.with(1));
-        return translated(client.call(EtcdMethod.LEASE_TIME_TO_LIVE, request.build(), LeaseTimeToLiveResponse.parser())
-                .map(lease -> {
-                    long field = PrivateField.LEASE_DIGEST.of(lease);
-                    if (field == 0) {
-                        throw new KeyValueException(GrpcStatus.UNIMPLEMENTED, "the store cannot watch a lease");
-                    }
-                    return new LeaseState(
-                            StoreIds.of(lease.getHeader()), lease.getHeader().getRevision(), field - 1);
-                }));
+        var request = DigestLeaseRequest.newBuilder().setLease(leaseId);
+        return translated(client.call(EtcdMethod.DIGEST_LEASE, request.build(), LeaseDigest.parser())
+                .map(lease -> new LeaseState(lease.getStoreId(), lease.getRevision(), lease.getDigest())));
     }
 
     @Override

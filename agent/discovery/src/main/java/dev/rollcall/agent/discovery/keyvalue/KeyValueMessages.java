@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.keyvalue;
 
 import com.google.protobuf.ByteString;
+import dev.rollcall.agent.storeclient.RangePage;
 import dev.rollcall.agent.storeclient.TxnParts;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.PutRequest;
@@ -91,10 +91,9 @@ final class KeyValueMessages {
         return new KeyValue.Page(response.getHeader().getRevision(), pairs(response.getKvsList()), response.getMore());
     }
 
-    static KeyValue.Sample sample(RangeResponse response) {
-        KeyValue.Page page = page(response);
-        return new KeyValue.Sample(
-                StoreIds.of(response.getHeader()), page.revision(), response.getCount(), page.pairs());
+    static KeyValue.Sample sample(RangePage read) {
+        KeyValue.Page page = page(read.keys());
+        return new KeyValue.Sample(read.storeId(), page.revision(), read.keys().getCount(), page.pairs());
     }
 
     private static RequestOp op(KeyValue.Op op) {

@@ -2,18 +2,18 @@ package dev.rollcall.agent.discovery.keyvalue;
 
 import dev.rollcall.agent.storeclient.AuthenticatedBackend;
 import dev.rollcall.agent.storeclient.EtcdClient;
-import dev.rollcall.agent.storeclient.Watch;
-import dev.rollcall.agent.storeclient.WatchListener;
+import dev.rollcall.agent.transport.agents.Admission;
 import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.Pacing;
 import dev.rollcall.registry.core.store.mirror.CatchUp;
-import dev.rollcall.registry.core.store.mirror.HistoryLostException;
-import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.MemberListRequest;
 import dev.rollcall.storage.api.MemberListResponse;
 import dev.rollcall.storage.api.pacing.Crowd;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,10 +47,10 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
     }
 
     /** One place in the queue. An agent with a user has no valid token at its start, nor after a restart of its voter. */
-    private static final class Place implements Pacing.Ticket, WatchListener {
+    private static final class Place implements Pacing.Ticket, StreamSink {
         private final EtcdClient client;
         private final CatchUp.Answers answers;
-        private @Nullable Watch request;
+        private Runnable leave = () -> {};
         private boolean loggedIn;
         private boolean left;
 
@@ -61,33 +61,34 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
 
         synchronized void ask() {
             if (!left) {
-                Watch asked = client.askForAdmission(this);
-                request = asked;
-                asked.opened().onSuccess(none -> answers.queued());
+                leave = client.askForAdmission(this);
             }
         }
 
         @Override
         public synchronized void close() {
             left = true;
-            if (request != null) {
-                request.close();
-            }
+            leave.run();
         }
 
         @Override
-        public void events(long revision, List<Event> none) {
-            answers.admitted();
+        public void send(byte[] message) {
+            Requests.parseResponse(Admission.parser(), message)
+                    .onComplete(
+                            admission -> {
+                                if (admission.getGranted()) {
+                                    answers.admitted();
+                                } else {
+                                    answers.queued();
+                                }
+                            },
+                            cause -> answers.ended(EtcdKeyValue.translate(cause)));
         }
 
         @Override
-        public void compacted(long compactRevision) {
-            answers.ended(new HistoryLostException("the store takes the request for a watch"));
-        }
-
-        @Override
-        public void closed(Throwable cause) {
-            if (loggedIn || !AuthenticatedBackend.needsLogin(String.valueOf(cause.getMessage()))) {
+        public void end(@Nullable EtcdException error) {
+            EtcdException cause = error == null ? EtcdError.TIMEOUT_CONNECTION_LOST.exception() : error;
+            if (loggedIn || !AuthenticatedBackend.needsLogin(cause.text())) {
                 answers.ended(EtcdKeyValue.translate(cause));
                 return;
             }

@@ -2,7 +2,6 @@ package dev.rollcall.agent.server.join;
 
 import dev.rollcall.agent.storeclient.Upstream;
 import dev.rollcall.agent.transport.call.Backend;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.client.balance.Backoff;
@@ -76,12 +75,11 @@ public final class MemberDiscovery {
     }
 
     private void refresh() {
-        Future<List<Member>> read = MemberQuery.withLoad(backend).map(list -> {
-            crowd = crowd.after(PrivateField.AGENTS.of(list));
-            upstream.adaptTo(crowd, PrivateField.AGENTS.isIn(list));
-            String caller = PrivateField.CALLER.textOf(list);
-            seenAs = ContainerNat.HERE.seenAs(upstream.localAddress(), caller);
-            return list.getMembersList();
+        Future<List<Member>> read = MemberQuery.describe(backend).map(store -> {
+            crowd = crowd.after(store.getAgents());
+            upstream.adaptTo(crowd, store.hasAgents());
+            seenAs = ContainerNat.HERE.seenAs(upstream.localAddress(), store.getCaller());
+            return store.getMembersList();
         });
         last = read;
         read.onSuccess(members -> upstream.setMembers(endpoints(members, isLocal())))

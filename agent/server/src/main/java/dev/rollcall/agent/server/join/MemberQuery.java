@@ -1,13 +1,10 @@
 package dev.rollcall.agent.server.join;
 
+import dev.rollcall.agent.storeclient.AgentCalls;
+import dev.rollcall.agent.transport.agents.StoreDescription;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
-import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
-import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.storage.api.Member;
-import dev.rollcall.storage.api.MemberListRequest;
-import dev.rollcall.storage.api.MemberListResponse;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -19,17 +16,10 @@ public final class MemberQuery {
     private MemberQuery() {}
 
     public static Future<List<Member>> send(Backend backend) {
-        return withLoad(backend).map(MemberListResponse::getMembersList);
+        return describe(backend).map(StoreDescription::getMembersList);
     }
 
-    /** Also asks for {@link PrivateField#AGENTS} and {@link PrivateField#CALLER}. */
-    static Future<MemberListResponse> withLoad(Backend backend) {
-        byte[] request = MemberListRequest.newBuilder()
-                .setUnknownFields(PrivateField.AGENTS.with(1))
-                .mergeUnknownFields(PrivateField.CALLER.with(1))
-                .build()
-                .toByteArray();
-        return backend.unary(EtcdMethod.MEMBER_LIST, request, CONTEXT)
-                .compose(bytes -> Requests.parseResponse(MemberListResponse.parser(), bytes));
+    static Future<StoreDescription> describe(Backend backend) {
+        return new AgentCalls(backend).describeStore(CONTEXT);
     }
 }

@@ -46,7 +46,7 @@ final class StoreChoice {
         StoreView last = followed;
         Stream<Long> ids = members.stream().map(Member::getID);
         if (last != null && ids.filter(last.memberIds()::contains).count() > 1) {
-            followed = new StoreView(last.endpoint(), last.status(), members);
+            followed = last.withMembers(members);
         }
     }
 

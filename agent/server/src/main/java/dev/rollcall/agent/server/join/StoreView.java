@@ -2,17 +2,16 @@ package dev.rollcall.agent.server.join;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.agent.store.membership.ClusterIdentity;
+import dev.rollcall.agent.storeclient.AgentCalls;
+import dev.rollcall.agent.transport.agents.StoreDescription;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.Requests;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.AuthStatusResponse;
 import dev.rollcall.storage.api.Member;
-import dev.rollcall.storage.api.MemberListResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import io.vertx.core.Future;
@@ -21,16 +20,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** What one endpoint reports about its store. Needs no quorum. */
-record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> members) {
+record StoreView(StoreEndpoint endpoint, StatusResponse status, StoreDescription store) {
     private static final CallContext CONTEXT = CallContext.internal(false, 2_000);
 
     static Future<StoreView> query(StoreEndpoint endpoint, Backend backend) {
         Future<byte[]> status = backend.unary(EtcdMethod.STATUS, new byte[0], CONTEXT);
-        Future<byte[]> members = backend.unary(EtcdMethod.MEMBER_LIST, new byte[0], CONTEXT);
-        return Future.all(status, members)
+        Future<StoreDescription> store = new AgentCalls(backend).describeStore(CONTEXT);
+        return Future.all(status, store)
                 .compose(both -> Requests.parseResponse(StatusResponse.parser(), status.result()))
-                .compose(parsed -> Requests.parseResponse(MemberListResponse.parser(), members.result())
-                        .map(list -> new StoreView(endpoint, parsed, list.getMembersList())));
+                .map(parsed -> new StoreView(endpoint, parsed, store.result()));
     }
 
     /**
@@ -54,13 +52,24 @@ record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> mem
                         StoreErrors.isDenied(cause) ? Future.succeededFuture(true) : Future.failedFuture(cause));
     }
 
+    List<Member> members() {
+        return store.getMembersList();
+    }
+
+    StoreView withMembers(List<Member> members) {
+        return new StoreView(
+                endpoint,
+                status,
+                store.toBuilder().clearMembers().addAllMembers(members).build());
+    }
+
     long clusterId() {
         return status.getHeader().getClusterId();
     }
 
     /** Returns 0 for etcd. */
     long storeId() {
-        return StoreIds.of(status.getHeader());
+        return store.getStoreId();
     }
 
     long memberId() {
@@ -81,7 +90,7 @@ record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> mem
     }
 
     Set<Long> memberIds() {
-        return members.stream().map(Member::getID).collect(Collectors.toSet());
+        return members().stream().map(Member::getID).collect(Collectors.toSet());
     }
 
     /** Whether this store began empty, and is not that of an earlier view. A store that does not tell its origin counts while it is empty. */
@@ -91,11 +100,7 @@ record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> mem
 
     /** Whether this store is not the result of a restore. */
     boolean beganEmpty() {
-        return isFounded() || isEmpty();
-    }
-
-    private boolean isFounded() {
-        return PrivateField.FOUNDED.isIn(status.getHeader());
+        return store.getFounded() || isEmpty();
     }
 
     /** Whether a store that is founded again would look the same, and a later view of this one may not. */
@@ -122,7 +127,7 @@ record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> mem
     /** Whether this is certainly the store of an earlier view, and has not started again from nothing. */
     boolean continues(StoreView earlier) {
         // A founded store has no id until all its founders have met.
-        return ((storeId() != 0 || isFounded()) && earlier.storeId() != 0)
+        return ((storeId() != 0 || store.getFounded()) && earlier.storeId() != 0)
                 ? storeId() == earlier.storeId()
                 : isSameCluster(earlier) && revision() >= earlier.revision();
     }
@@ -146,12 +151,13 @@ record StoreView(StoreEndpoint endpoint, StatusResponse status, List<Member> mem
 
     /** The view of a store that no longer responds. */
     StoreView withoutLeader() {
-        return new StoreView(endpoint, status.toBuilder().setLeader(0).build(), members);
+        return new StoreView(endpoint, status.toBuilder().setLeader(0).build(), store);
     }
 
     @Override
     public String toString() {
-        return endpoint + " (cluster " + Long.toHexString(clusterId()) + ", " + members.size()
-                + (members.size() == 1 ? " member" : " members") + ", revision " + revision() + ")";
+        return endpoint + " (cluster " + Long.toHexString(clusterId()) + ", "
+                + members().size() + (members().size() == 1 ? " member" : " members") + ", revision " + revision()
+                + ")";
     }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.store.membership.ClusterIdentity;
-import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.agent.transport.agents.StoreDescription;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.storage.api.Member;
 import dev.rollcall.storage.api.ResponseHeader;
@@ -87,9 +87,10 @@ class StoreChoiceTest {
     }
 
     private static StoreView founded(StoreView view) {
-        ResponseHeader header = StoreIds.founded(view.status().getHeader());
         return new StoreView(
-                view.endpoint(), view.status().toBuilder().setHeader(header).build(), view.members());
+                view.endpoint(),
+                view.status(),
+                view.store().toBuilder().setFounded(true).build());
     }
 
     @Test
@@ -118,12 +119,15 @@ class StoreChoiceTest {
         return new StoreView(
                 new StoreEndpoint("n" + members[0], 2379),
                 StatusResponse.newBuilder()
-                        .setHeader(StoreIds.with(header, storeId))
+                        .setHeader(header)
                         .setLeader(members[0])
                         .setRaftTerm(term)
                         .build(),
-                LongStream.of(members)
-                        .mapToObj(id -> Member.newBuilder().setID(id).build())
-                        .toList());
+                StoreDescription.newBuilder()
+                        .setStoreId(storeId)
+                        .addAllMembers(LongStream.of(members)
+                                .mapToObj(id -> Member.newBuilder().setID(id).build())
+                                .toList())
+                        .build());
     }
 }

@@ -13,6 +13,7 @@ import dev.rollcall.agent.store.etcd.lease.LeaseService;
 import dev.rollcall.agent.store.etcd.maintenance.MaintenanceService;
 import dev.rollcall.agent.store.etcd.maintenance.SnapshotStream;
 import dev.rollcall.agent.store.etcd.serving.Access;
+import dev.rollcall.agent.store.etcd.serving.AdmissionStream;
 import dev.rollcall.agent.store.etcd.serving.Admissions;
 import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
 import dev.rollcall.agent.store.etcd.serving.LargeResponses;
@@ -26,11 +27,14 @@ import dev.rollcall.agent.store.etcd.serving.ServedStream;
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.store.etcd.serving.Writes;
 import dev.rollcall.agent.store.etcd.watch.AgentNotice;
+import dev.rollcall.agent.store.etcd.watch.FollowStream;
 import dev.rollcall.agent.store.etcd.watch.WatchHub;
 import dev.rollcall.agent.store.etcd.watch.WatchStream;
 import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.agent.store.port.VertxRuntime;
+import dev.rollcall.agent.transport.agents.DigestLeaseRequest;
+import dev.rollcall.agent.transport.agents.ReadRangesRequest;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.EtcdMethod;
@@ -188,7 +192,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
                     HASH_KV,
                     DOWNGRADE,
                     SNAPSHOT -> shared.access().requireRoot(context);
-            case STATUS, MEMBER_LIST -> shared.access().requireUser(context);
+            case STATUS, MEMBER_LIST, DESCRIBE_STORE, ADMIT -> shared.access().requireUser(context);
             default -> {
                 // The services check calls that depend on keys.
             }
@@ -220,6 +224,13 @@ public final class MemberBackend implements Backend, AutoCloseable {
             }
             return kv.range(range, context);
         }
+        if (method == EtcdMethod.READ_RANGES) {
+            ReadRangesRequest read = Requests.parse(ReadRangesRequest.parser(), body);
+            if (!read.getRangesList().stream().allMatch(RangeRequest::getSerializable)) {
+                checkNotLearner();
+            }
+            return kv.readRanges(read, context);
+        }
         checkNotLearner();
         return switch (method) {
             case PUT -> kv.put(body, context);
@@ -230,6 +241,8 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case LEASE_REVOKE -> leases.revoke(body, context);
             case LEASE_TIME_TO_LIVE ->
                 leases.timeToLive(Requests.parse(LeaseTimeToLiveRequest.parser(), body), context);
+            case DIGEST_LEASE -> leases.digest(Requests.parse(DigestLeaseRequest.parser(), body), context);
+            case DESCRIBE_STORE -> Future.succeededFuture(cluster.describeStore(context));
             case LEASE_LEASES -> leases.leases(context);
             case MEMBER_ADD -> cluster.add(Requests.parse(MemberAddRequest.parser(), body), context);
             case MEMBER_REMOVE -> cluster.remove(Requests.parse(MemberRemoveRequest.parser(), body), context);
@@ -249,7 +262,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case HASH -> maintenance.hash(context);
             case DOWNGRADE -> maintenance.downgrade(Requests.parse(DowngradeRequest.parser(), body));
             case HASH_KV -> maintenance.hashKv(Requests.parse(HashKVRequest.parser(), body), context);
-            case RANGE_STREAM, WATCH, LEASE_KEEP_ALIVE, SNAPSHOT ->
+            case RANGE_STREAM, WATCH, FOLLOW, LEASE_KEEP_ALIVE, KEEP_LEASES, ADMIT, SNAPSHOT ->
                 throw new IllegalArgumentException(method + " is not a unary call");
             default -> auth.call(method, body, context);
         };
@@ -297,7 +310,10 @@ public final class MemberBackend implements Backend, AutoCloseable {
         ServedStream stream = switch (method) {
             case WATCH -> new WatchStream(loop.watches(), shared, context, sink);
             case RANGE_STREAM -> new RangeStream(shared, context, sink);
-            case LEASE_KEEP_ALIVE -> new KeepAliveStream(shared, context, sink);
+            case FOLLOW -> new FollowStream(loop.watches(), shared, context, sink);
+            case LEASE_KEEP_ALIVE -> KeepAliveStream.ofClient(shared, context, sink);
+            case KEEP_LEASES -> KeepAliveStream.ofAgent(shared, context, sink);
+            case ADMIT -> new AdmissionStream(shared.admissions(), context, sink);
             case SNAPSHOT -> new SnapshotStream(shared.runtime(), parts.copies(), sink);
             default -> throw new IllegalArgumentException(method + " is not a stream");
         };

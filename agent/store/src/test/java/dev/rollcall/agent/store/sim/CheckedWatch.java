@@ -2,7 +2,6 @@ package dev.rollcall.agent.store.sim;
 
 import static dev.rollcall.agent.store.etcd.MemberBackendFixture.bytes;
 
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.storage.api.Event;
 import dev.rollcall.storage.api.KeyValue;
 import dev.rollcall.storage.api.WatchCreateRequest;
@@ -32,7 +31,8 @@ final class CheckedWatch {
 
     private boolean compacted;
 
-    CheckedWatch(Simulation world, long id) {
+    /** @param ofAgent whether it may be of a lease */
+    CheckedWatch(Simulation world, long id, boolean ofAgent) {
         this.world = world;
         this.model = world.history.model;
         WatchCreateRequest.Builder builder = WatchCreateRequest.newBuilder()
@@ -45,10 +45,9 @@ final class CheckedWatch {
         if (world.oneIn(4)) {
             builder.addFiltersValue(world.random.nextInt(2));
         }
-        this.lease = world.oneIn(4) ? leaseOf(world.anyOf(List.of("ka", LockClient.LOCK)), model.revision()) : 0;
-        if (lease != 0) {
-            builder.setRangeEnd(builder.getKey()).setUnknownFields(PrivateField.WATCHED_LEASE.with(lease));
-        }
+        this.lease =
+                ofAgent && world.oneIn(2) ? leaseOf(world.anyOf(List.of("ka", LockClient.LOCK)), model.revision()) : 0;
+
         this.request = builder.build();
         this.keys = KeyInterval.of(request.getKey(), request.getRangeEnd());
         this.next = world.oneIn(3) ? 0 : world.someRevision();
@@ -58,6 +57,10 @@ final class CheckedWatch {
     WatchRequest.Builder resume() {
         fragments.clear();
         return WatchRequest.newBuilder().setCreateRequest(request.toBuilder().setStartRevision(next));
+    }
+
+    long lease() {
+        return lease;
     }
 
     boolean isCompacted() {

@@ -3,6 +3,8 @@ package dev.rollcall.agent.store.sim;
 import static dev.rollcall.agent.store.etcd.MemberBackendFixture.parse;
 import static dev.rollcall.agent.store.sim.Simulation.SECOND;
 
+import dev.rollcall.agent.transport.agents.FollowRequest;
+import dev.rollcall.agent.transport.agents.FollowResponse;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.storage.api.WatchCancelRequest;
 import dev.rollcall.storage.api.WatchProgressRequest;
@@ -22,13 +24,15 @@ final class WatchClient {
     private final String name;
     private final NavigableMap<Long, CheckedWatch> watches = new TreeMap<>();
     private final Set<Long> created = new HashSet<>();
+    private final EtcdMethod method;
     private ClientStream stream;
     private long lastId;
 
     WatchClient(Simulation world, String name) {
         this.world = world;
         this.name = name;
-        this.stream = new ClientStream(world, EtcdMethod.WATCH, this::received);
+        this.method = world.oneIn(2) ? EtcdMethod.WATCH : EtcdMethod.FOLLOW;
+        this.stream = new ClientStream(world, method, this::received);
     }
 
     void next() {
@@ -40,9 +44,9 @@ final class WatchClient {
         if (!stream.isOpen() || (world.hasFaults() && world.oneIn(40))) {
             reconnect();
         } else if (watches.size() < WATCHES) {
-            CheckedWatch watch = new CheckedWatch(world, ++lastId);
+            CheckedWatch watch = new CheckedWatch(world, ++lastId, method == EtcdMethod.FOLLOW);
             watches.put(lastId, watch);
-            stream.request(watch.resume());
+            request(watch.resume(), watch.lease());
         } else if (world.hasFaults()) {
             disturb();
         }
@@ -53,28 +57,39 @@ final class WatchClient {
         if (world.oneIn(15)) {
             stream.stopReading(world.random.nextLong(SECOND));
         } else if (world.oneIn(10)) {
-            stream.request(WatchRequest.newBuilder()
-                    .setCancelRequest(WatchCancelRequest.newBuilder()
-                            .setWatchId(watches.pollFirstEntry().getKey())));
+            request(
+                    WatchRequest.newBuilder()
+                            .setCancelRequest(WatchCancelRequest.newBuilder()
+                                    .setWatchId(watches.pollFirstEntry().getKey())),
+                    0);
         } else if (world.oneIn(2)) {
             askForProgress();
         }
     }
 
     private void askForProgress() {
-        stream.request(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
+        request(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()), 0);
+    }
+
+    private void request(WatchRequest.Builder request, long lease) {
+        stream.request(
+                method == EtcdMethod.WATCH
+                        ? request
+                        : FollowRequest.newBuilder().setWatch(request).setLease(lease));
     }
 
     private void reconnect() {
         stream.close();
         world.journal.countIf(!created.isEmpty(), Seen.WATCHES_RESUMED);
         created.clear();
-        stream = new ClientStream(world, EtcdMethod.WATCH, this::received);
-        watches.values().forEach(watch -> stream.request(watch.resume()));
+        stream = new ClientStream(world, method, this::received);
+        watches.values().forEach(watch -> request(watch.resume(), watch.lease()));
     }
 
     private void received(byte[] message) {
-        WatchResponse response = parse(message, WatchResponse.getDefaultInstance());
+        WatchResponse response = method == EtcdMethod.WATCH
+                ? parse(message, WatchResponse.getDefaultInstance())
+                : parse(message, FollowResponse.getDefaultInstance()).getWatch();
         SimHost from = stream.member.host;
         world.journal.minor(name, Arrays.hashCode(message), () -> "gets from " + from + " " + Journal.text(response));
         if (response.getCreated()) {

@@ -62,7 +62,13 @@ public enum EtcdMethod {
     REVOKE("rollcallpb", "Trust", "Revoke", Kind.WRITE),
     ROTATE("rollcallpb", "Trust", "Rotate", Kind.WRITE),
     DESCRIBE("rollcallpb", "Trust", "Describe", Kind.READ),
-    AUDIT("rollcallpb", "Trust", "Audit", Kind.READ);
+    AUDIT("rollcallpb", "Trust", "Audit", Kind.READ),
+    DESCRIBE_STORE("rollcallpb", "Agents", "DescribeStore", Kind.READ),
+    READ_RANGES("rollcallpb", "Agents", "ReadRanges", Kind.READ),
+    FOLLOW("rollcallpb", "Agents", "Follow", Kind.STREAM),
+    KEEP_LEASES("rollcallpb", "Agents", "KeepLeases", Kind.STREAM),
+    DIGEST_LEASE("rollcallpb", "Agents", "DigestLease", Kind.READ),
+    ADMIT("rollcallpb", "Agents", "Admit", Kind.STREAM);
 
     /** Determines whether a call can be retried when its outcome is unknown. */
     public enum Kind {
@@ -124,6 +130,9 @@ public enum EtcdMethod {
         if (kind != Kind.STREAM) {
             return "unary";
         }
-        return this == WATCH || this == LEASE_KEEP_ALIVE ? "bidi_stream" : "server_stream";
+        return switch (this) {
+            case WATCH, FOLLOW, LEASE_KEEP_ALIVE, KEEP_LEASES -> "bidi_stream";
+            default -> "server_stream";
+        };
     }
 }

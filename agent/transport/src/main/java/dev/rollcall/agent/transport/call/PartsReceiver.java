@@ -15,6 +15,7 @@ public final class PartsReceiver {
     public static boolean suits(EtcdMethod method) {
         return method == EtcdMethod.RANGE
                 || method == EtcdMethod.TXN
+                || method == EtcdMethod.READ_RANGES
                 || method == EtcdMethod.DELETE_RANGE
                 || method == EtcdMethod.PUT;
     }

@@ -2,8 +2,8 @@ package dev.rollcall.agent.store.etcd.cluster;
 
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.store.etcd.serving.Writes;
+import dev.rollcall.agent.transport.agents.StoreDescription;
 import dev.rollcall.agent.transport.call.CallContext;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Member;
@@ -70,19 +70,24 @@ public final class ClusterService {
 
     public Future<byte[]> list(MemberListRequest request, CallContext context) {
         return request.getLinearizable()
-                ? shared.awaitReadIndex(context).map(now -> members(request, context))
-                : Future.succeededFuture(members(request, context));
+                ? shared.awaitReadIndex(context).map(now -> members())
+                : Future.succeededFuture(members());
     }
 
-    private byte[] members(MemberListRequest request, CallContext context) {
+    private byte[] members() {
         MemberListResponse.Builder list = MemberListResponse.newBuilder().addAllMembers(members.messages());
-        if (PrivateField.AGENTS.of(request) != 0) {
-            list.setUnknownFields(PrivateField.AGENTS.with(agents.among(list.getMembersCount())));
-        }
-        if (PrivateField.CALLER.of(request) != 0) {
-            list.mergeUnknownFields(PrivateField.CALLER.with(context.remote()));
-        }
         return shared.headers().response(Writes.NO_REVISION, list.build());
+    }
+
+    public byte[] describeStore(CallContext context) {
+        var description = StoreDescription.newBuilder().addAllMembers(members.messages());
+        return description
+                .setStoreId(shared.member().info().storeId())
+                .setFounded(shared.member().info().isFounded())
+                .setAgents(agents.among(description.getMembersCount()))
+                .setCaller(context.remote())
+                .build()
+                .toByteArray();
     }
 
     /** The API has one error for all invalid URLs. */

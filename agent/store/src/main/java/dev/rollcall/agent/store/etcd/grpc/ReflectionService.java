@@ -3,6 +3,7 @@ package dev.rollcall.agent.store.etcd.grpc;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.GenericDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.transport.agents.AgentsProto;
 import dev.rollcall.agent.transport.server.CallListener;
 import dev.rollcall.storage.api.AccessProto;
 import dev.rollcall.storage.api.ElectionProto;
@@ -35,6 +36,7 @@ record ReflectionService(MeteredCall call) implements CallListener {
                 ElectionProto.getDescriptor(),
                 AccessProto.getDescriptor(),
                 TrustProto.getDescriptor(),
+                AgentsProto.getDescriptor(),
                 ReflectionProto.getDescriptor());
         /** By name, with all imports. */
         static final Map<String, FileDescriptor> BY_NAME = new TreeMap<>();

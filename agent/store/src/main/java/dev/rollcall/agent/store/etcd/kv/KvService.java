@@ -1,19 +1,18 @@
 package dev.rollcall.agent.store.etcd.kv;
 
-import com.google.protobuf.Message;
 import dev.rollcall.agent.store.etcd.serving.ResponseHeaders;
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.store.port.RequestTimes;
+import dev.rollcall.agent.transport.agents.ReadRangesRequest;
+import dev.rollcall.agent.transport.agents.ReadRangesResponse;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Requests;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.storage.api.CompactionRequest;
 import dev.rollcall.storage.api.DeleteRangeRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
 import dev.rollcall.storage.api.RangeRequest;
-import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.apply.RequestChecks;
@@ -59,14 +58,7 @@ public final class KvService {
                 false,
                 () -> request.getSerializable()
                         ? permittedRead(request, context)
-                        : awaitReadIndex(request, context).compose(now -> permittedRead(request, context)));
-    }
-
-    /** Only the probes and lists of agents' mirrors ask for the id of the store at its current revision. */
-    private Future<Void> awaitReadIndex(RangeRequest request, CallContext context) {
-        return StoreIds.isAsked(request) && request.getRevision() == 0
-                ? shared.awaitReadIndexOfMirror(context)
-                : shared.awaitReadIndex(context);
+                        : shared.awaitReadIndex(context).compose(now -> permittedRead(request, context)));
     }
 
     private Future<byte[]> permittedRead(RangeRequest request, CallContext context) {
@@ -88,11 +80,12 @@ public final class KvService {
     private Future<byte[]> read(RangeRequest request, CallContext context) {
         RangeResult result = readMeasured(() -> kv.rangeIfLight(request));
         if (result != null) {
-            return Future.succeededFuture(response(request, result.revision(), result.body()));
+            return Future.succeededFuture(
+                    headers.response(result.revision(), result.body().build()));
         }
         Supplier<DeferredResponse> read = () -> kv.defer(request);
         return shared.responses()
-                .read(context, growth -> Objects.requireNonNull(readMeasured(() -> open(request, read, growth))));
+                .read(context, growth -> Objects.requireNonNull(readMeasured(() -> open(read, growth))));
     }
 
     /**
@@ -115,10 +108,10 @@ public final class KvService {
     }
 
     /** Repeats a read whose revision was compacted before it was pinned. It fails then if the client has named it. */
-    private ResponseEncoder open(Message request, Supplier<DeferredResponse> read, ResponseSizeCheck growth) {
+    private ResponseEncoder open(Supplier<DeferredResponse> read, ResponseSizeCheck growth) {
         while (true) {
             DeferredResponse response = read.get();
-            ResponseEncoder encoder = kv.open(response, header(request, response.revision()), growth);
+            ResponseEncoder encoder = kv.open(response, headers.at(response.revision()), growth);
             if (encoder != null) {
                 return encoder;
             }
@@ -151,8 +144,7 @@ public final class KvService {
         // As in etcd, the measured time does not include the wait for the ReadIndex round.
         return RequestChecks.isSerializable(request)
                 ? measure(true, () -> permittedRead(request, context))
-                : (StoreIds.isAsked(request) ? shared.awaitReadIndexOfMirror(context) : shared.awaitReadIndex(context))
-                        .compose(now -> measure(true, () -> permittedRead(request, context)));
+                : shared.awaitReadIndex(context).compose(now -> measure(true, () -> permittedRead(request, context)));
     }
 
     private Future<byte[]> permittedRead(TxnRequest request, CallContext context) {
@@ -162,16 +154,40 @@ public final class KvService {
     private Future<byte[]> read(TxnRequest request, CallContext context) {
         ReadTxnResult result = kv.readTxnIfLight(request);
         return result != null
-                ? Future.succeededFuture(response(request, result.revision(), result.body()))
-                : shared.responses().read(context, growth -> open(request, () -> kv.defer(request), growth));
+                ? Future.succeededFuture(
+                        headers.response(result.revision(), result.body().build()))
+                : shared.responses().read(context, growth -> open(() -> kv.defer(request), growth));
     }
 
-    private byte[] response(Message request, long revision, Message.Builder body) {
-        return ResponseHeaders.response(header(request, revision), body.build());
+    /** Serves the probes and lists of agents' mirrors. */
+    public Future<byte[]> readRanges(ReadRangesRequest request, CallContext context) {
+        TxnRequest.Builder ranges = TxnRequest.newBuilder();
+        request.getRangesList().forEach(range -> ranges.addSuccessBuilder().setRequestRange(range));
+        TxnRequest txn = ranges.build();
+        RequestChecks.txn(txn, shared.limits().maxTxnOps());
+        Supplier<Future<byte[]>> read = () -> measure(
+                true, () -> shared.access().read(context, user -> user.check(txn), () -> identified(txn, context)));
+        if (request.getRangesList().stream().allMatch(RangeRequest::getSerializable)) {
+            return read.get();
+        }
+        boolean continuesList = request.getRanges(0).getRevision() != 0;
+        return (continuesList ? shared.awaitReadIndex(context) : shared.awaitReadIndexOfMirror(context))
+                .compose(now -> read.get());
     }
 
-    private ResponseHeader header(Message request, long revision) {
-        return StoreIds.isAsked(request) ? headers.identified(revision) : headers.at(revision);
+    private Future<byte[]> identified(TxnRequest request, CallContext context) {
+        var response = ReadRangesResponse.newBuilder()
+                .setStoreId(shared.member().info().storeId());
+        ReadTxnResult result = kv.readTxnIfLight(request);
+        if (result != null) {
+            response.setResult(result.body().setHeader(headers.at(result.revision())));
+            return Future.succeededFuture(response.build().toByteArray());
+        }
+        return shared.responses()
+                .read(
+                        context,
+                        growth -> open(() -> kv.defer(request), growth)
+                                .nestIn(response.build(), ReadRangesResponse.RESULT_FIELD_NUMBER));
     }
 
     public Future<byte[]> compact(byte[] body, CallContext context) {

@@ -1,15 +1,15 @@
 package dev.rollcall.agent.store.etcd.lease;
 
+import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.store.etcd.serving.OpenStreams;
-import dev.rollcall.agent.store.etcd.serving.ResponseHeaders;
 import dev.rollcall.agent.store.etcd.serving.ServedStream;
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.store.port.LeaseClock;
 import dev.rollcall.agent.store.port.MemberInfo;
+import dev.rollcall.agent.transport.agents.KeepLeasesResponse;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Failures;
 import dev.rollcall.agent.transport.call.Requests;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.LeaseKeepAliveRequest;
@@ -19,7 +19,7 @@ import io.vertx.core.Future;
 import java.util.ArrayDeque;
 
 /**
- * One LeaseKeepAlive call. Renewals start when they arrive, and responses are sent in the same order. An unknown lease
+ * One LeaseKeepAlive or KeepLeases call. Renewals start when they arrive, and responses are sent in the same order. An unknown lease
  * has TTL 0. If the outcome of a renewal is unknown, the stream ends, so that the client retries.
  */
 public final class KeepAliveStream extends ServedStream {
@@ -31,22 +31,32 @@ public final class KeepAliveStream extends ServedStream {
     /**
      * A pending renewal. Its header is created before the renewal starts, so that its revision is never too high.
      *
-     * @param identifiedFrom the response has the id of the store if this index is applied by then
+     * @param committed the commit index when it arrived
      * @param ttl completes on the event loop of the stream
      */
-    private record Renewal(ResponseHeader header, long leaseId, long identifiedFrom, Future<Long> ttl) {}
+    private record Renewal(ResponseHeader header, long leaseId, long committed, Future<Long> ttl) {}
 
     private final SharedComponents shared;
     private final CallContext context;
     private final LeaseClock clock;
     private final MemberInfo info;
     private final OpenStreams openStreams;
+    private final boolean ofAgent;
     private ArrayDeque<Renewal> pending = new ArrayDeque<>(1);
     private long activeNanos;
     private boolean halfClosed;
 
-    public KeepAliveStream(SharedComponents shared, CallContext context, StreamSink sink) {
+    public static KeepAliveStream ofClient(SharedComponents shared, CallContext context, StreamSink sink) {
+        return new KeepAliveStream(shared, context, sink, false);
+    }
+
+    public static KeepAliveStream ofAgent(SharedComponents shared, CallContext context, StreamSink sink) {
+        return new KeepAliveStream(shared, context, sink, true);
+    }
+
+    private KeepAliveStream(SharedComponents shared, CallContext context, StreamSink sink, boolean ofAgent) {
         super(sink);
+        this.ofAgent = ofAgent;
         this.shared = shared;
         this.context = context;
         this.activeNanos = shared.runtime().nanoTime();
@@ -65,10 +75,10 @@ public final class KeepAliveStream extends ServedStream {
             throw EtcdError.TOO_MANY_REQUESTS.exception();
         }
         ResponseHeader header = shared.headers().at(shared.store().kv().revision());
-        long identifiedFrom = StoreIds.isAsked(request) ? info.commitIndex() : Long.MAX_VALUE;
+        long committed = info.commitIndex();
         boolean periodic = shared.runtime().nanoTime() - activeNanos >= PAUSE_NANOS;
         Future<Long> ttl = periodic ? clock.renewPeriodic(id) : clock.renew(id);
-        pending.add(new Renewal(header, id, identifiedFrom, ttl));
+        pending.add(new Renewal(header, id, committed, ttl));
         ttl.onComplete(done -> {
             activeNanos = shared.runtime().nanoTime();
             sendResponses();
@@ -96,12 +106,18 @@ public final class KeepAliveStream extends ServedStream {
             }
             openStreams.release(RENEWAL_BYTES);
             LeaseKeepAliveResponse body = LeaseKeepAliveResponse.newBuilder()
+                    .setHeader(renewal.header)
                     .setID(renewal.leaseId)
                     .setTTL(ttl.result())
                     .build();
-            boolean identified = info.appliedIndex() >= renewal.identifiedFrom;
-            sink.send(ResponseHeaders.response(
-                    identified ? StoreIds.with(renewal.header, info.storeId()) : renewal.header, body));
+            boolean current = info.appliedIndex() >= renewal.committed && info.storeId() != 0;
+            MessageLite response = ofAgent
+                    ? KeepLeasesResponse.newBuilder()
+                            .setRenewal(body)
+                            .setCurrent(current)
+                            .build()
+                    : body;
+            sink.send(response.toByteArray());
         }
         if (halfClosed) {
             end(null);

@@ -5,8 +5,9 @@ import dev.rollcall.agent.store.etcd.serving.ResponseHeaders;
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.store.etcd.serving.StoreViews;
 import dev.rollcall.agent.store.port.LeaseClock;
+import dev.rollcall.agent.transport.agents.DigestLeaseRequest;
+import dev.rollcall.agent.transport.agents.LeaseDigest;
 import dev.rollcall.agent.transport.call.CallContext;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseLeasesResponse;
@@ -89,24 +90,28 @@ public final class LeaseService {
                 user.checkLeaseRead(request.getID());
             }
         };
-        // An agent that asks for the digest does not read the time, so the leader is not asked for it.
-        Future<Long> remaining = PrivateField.LEASE_DIGEST.of(request) != 0
-                ? shared.awaitReadIndexOfMirror(context).map(0L)
-                : shared.awaitReadIndex(context)
-                        .compose(now -> shared.member().leaseClock().remaining(request.getID()));
-        return remaining.compose(seconds -> shared.access().read(context, check, () -> remaining(request, seconds)));
+        return shared.awaitReadIndex(context)
+                .compose(now -> shared.member().leaseClock().remaining(request.getID()))
+                .compose(seconds -> shared.access().read(context, check, () -> remaining(request, seconds)));
+    }
+
+    public Future<byte[]> digest(DigestLeaseRequest request, CallContext context) {
+        Consumer<RequestAccess> check = user -> user.state().checkUser(user.principal());
+        return shared.awaitReadIndexOfMirror(context)
+                .compose(now -> shared.access().read(context, check, () -> {
+                    var digest = LeaseDigest.newBuilder()
+                            .setStoreId(shared.member().info().storeId())
+                            .setRevision(store.kv().revision())
+                            .setDigest(store.leases().digest(request.getLease()));
+                    return Future.succeededFuture(digest.build().toByteArray());
+                }));
     }
 
     private Future<byte[]> remaining(LeaseTimeToLiveRequest request, long remainingSeconds) {
         long revision = store.kv().revision();
         LeaseTimeToLiveResponse.Builder response =
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
-        boolean verifies = PrivateField.LEASE_DIGEST.of(request) != 0;
-        ResponseHeader header = verifies ? headers.identified(revision) : headers.at(revision);
-        if (verifies) {
-            response.setUnknownFields(
-                    PrivateField.LEASE_DIGEST.with(1 + store.leases().digest(request.getID())));
-        }
+        ResponseHeader header = headers.at(revision);
         LeaseRow lease =
                 remainingSeconds == LeaseClock.UNKNOWN ? null : store.leases().get(request.getID());
         LeaseView view = request.getKeys() ? store.leases().view(request.getID()) : null;

@@ -7,7 +7,6 @@ import dev.rollcall.agent.store.etcd.serving.StoreViews;
 import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Requests;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.registry.platform.process.Version;
 import dev.rollcall.storage.api.AlarmRequest;
@@ -24,7 +23,6 @@ import dev.rollcall.storage.api.HashKVResponse;
 import dev.rollcall.storage.api.HashResponse;
 import dev.rollcall.storage.api.MoveLeaderRequest;
 import dev.rollcall.storage.api.MoveLeaderResponse;
-import dev.rollcall.storage.api.ResponseHeader;
 import dev.rollcall.storage.api.StatusRequest;
 import dev.rollcall.storage.api.StatusResponse;
 import dev.rollcall.storage.apply.CommandKind;
@@ -110,9 +108,7 @@ public final class MaintenanceService {
         for (AlarmRow alarm : store.alarms().rows()) {
             status.addErrors(text(alarm));
         }
-        ResponseHeader header = headers.identified(store.kv().revision());
-        return Future.succeededFuture(
-                ResponseHeaders.response(info.isFounded() ? StoreIds.founded(header) : header, status.build()));
+        return Future.succeededFuture(headers.response(store.kv().revision(), status.build()));
     }
 
     private static String text(AlarmRow alarm) {

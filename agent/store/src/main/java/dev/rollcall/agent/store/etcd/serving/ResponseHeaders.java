@@ -3,7 +3,6 @@ package dev.rollcall.agent.store.etcd.serving;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.store.port.MemberInfo;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.storage.api.ResponseHeader;
 import java.io.IOException;
 
@@ -20,11 +19,6 @@ public record ResponseHeaders(MemberInfo info) {
                 .setRevision(revision)
                 .setRaftTerm(info.soft().term())
                 .build();
-    }
-
-    /** Creates a header that also has the id of the store. */
-    public ResponseHeader identified(long revision) {
-        return StoreIds.with(at(revision), info.storeId());
     }
 
     /**

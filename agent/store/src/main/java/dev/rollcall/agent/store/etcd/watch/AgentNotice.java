@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells the watchers of some instances that their agent is missing, or that it has returned; see {@code PrivateField.AGENT_MISSING}.
+ * Tells the watchers of some instances that their agent is missing, or that it has returned.
  *
  * @param keys those of the instances
  */

@@ -75,16 +75,16 @@ public final class WatchHub {
         loop.execute(() -> List.copyOf(streams).forEach(WatchStream::checkAccess));
     }
 
-    /** Sends each stream the keys of a notice that it watches, if it has asked for notices. Any thread. */
+    /** Sends each agent the keys of a notice that it watches. Any thread. */
     public void send(AgentNotice notice) {
         try {
             loop.execute(() -> {
-                Map<WatchStream, Set<String>> byStream = new LinkedHashMap<>();
+                Map<FollowStream, Set<String>> byStream = new LinkedHashMap<>();
                 for (byte[] key : notice.keys()) {
                     String text = new String(key, StandardCharsets.UTF_8);
                     synced.forEachRangeWith(key, watcher -> {
-                        if (watcher.wantsNotices) {
-                            byStream.computeIfAbsent(watcher.stream, first -> new LinkedHashSet<>())
+                        if (watcher.stream instanceof FollowStream agent) {
+                            byStream.computeIfAbsent(agent, first -> new LinkedHashSet<>())
                                     .add(text);
                         }
                     });

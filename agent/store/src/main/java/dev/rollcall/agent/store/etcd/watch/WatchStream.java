@@ -8,9 +8,7 @@ import dev.rollcall.agent.store.etcd.serving.ServedStream;
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.agent.transport.call.CallContext;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.Requests;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.EtcdException;
@@ -20,13 +18,12 @@ import dev.rollcall.storage.api.WatchRequest;
 import dev.rollcall.storage.api.WatchResponse;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
-import dev.rollcall.storage.auth.RequestAccess;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Responses to the client's own requests are sent even if the client reads slowly, up to a limit. Events are sent
  * only while it reads.
  */
-public final class WatchStream extends ServedStream {
+public sealed class WatchStream extends ServedStream permits FollowStream {
     private static final long EXPIRY_CHECK_MS = 2_000;
 
     /** Watch id in responses that belong to no single watcher: a failed creation, or the progress of all watchers. */
@@ -60,6 +57,8 @@ public final class WatchStream extends ServedStream {
     /** The smallest key, used if the request has none. */
     private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
 
+    private static final KeyInterval NO_KEYS = new KeyInterval(new byte[0], new byte[0], false);
+
     private final MemberRuntime runtime;
     private final WatchHub hub;
     private final SharedComponents shared;
@@ -77,8 +76,6 @@ public final class WatchStream extends ServedStream {
     private int unreadResponses;
     private @Nullable Long progressTimer;
     private @Nullable Long expiryTimer;
-    /** Gives back the place of {@link PrivateField#ADMISSION}; null if the client has asked for none. */
-    private @Nullable Runnable leaveQueue;
 
     public WatchStream(WatchHub hub, SharedComponents shared, CallContext context, StreamSink sink) {
         super(sink);
@@ -96,9 +93,13 @@ public final class WatchStream extends ServedStream {
 
     @Override
     protected void receive(byte[] message) {
-        WatchRequest request = Requests.parse(WatchRequest.parser(), message);
+        receive(Requests.parse(WatchRequest.parser(), message), 0);
+    }
+
+    /** @param lease whose keys a new watcher gets instead of its range; 0 for none */
+    final void receive(WatchRequest request, long lease) {
         switch (request.getRequestUnionCase()) {
-            case CREATE_REQUEST -> create(request.getCreateRequest());
+            case CREATE_REQUEST -> create(request.getCreateRequest(), lease);
             case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
             case PROGRESS_REQUEST -> sendProgress();
             default -> {
@@ -107,16 +108,16 @@ public final class WatchStream extends ServedStream {
         }
     }
 
-    private void create(WatchCreateRequest request) {
+    private void create(WatchCreateRequest request, long lease) {
         ByteString key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
-        KeyInterval range = KeyInterval.of(key, request.getRangeEnd());
+        KeyInterval range = lease == 0 ? KeyInterval.of(key, request.getRangeEnd()) : NO_KEYS;
         long published = hub.activate();
         Principal user = Principal.ANONYMOUS;
-        String rejectReason = rejectReason(request, range);
+        String rejectReason = rejectReason(request, range, lease);
         if (rejectReason == null) {
             try {
                 user = access.principal(context);
-                checkWatch(access.state(), user, range);
+                checkWatch(access.state(), user, range, lease);
                 user = user.withoutRevision(); // a watch outlives changes of other users
             } catch (EtcdException e) {
                 rejectReason = text(e);
@@ -126,12 +127,9 @@ public final class WatchStream extends ServedStream {
             reject(published, rejectReason);
             return;
         }
-        if (asksForAdmission(request, range)) {
-            enterQueue(published, chooseId(request));
-            return;
-        }
+
         long start = request.getStartRevision();
-        Watcher watcher = new Watcher(this, chooseId(request), range, request, user);
+        Watcher watcher = new Watcher(this, chooseId(request), range, lease, request, user);
         watcher.next = start == 0 ? published + 1 : start;
         watcher.progressFloor = start == 0 ? published : start;
         if (!openStreams.reserveLasting(watcher.bytes())) {
@@ -144,11 +142,11 @@ public final class WatchStream extends ServedStream {
         if (ended()) {
             return;
         }
-        if (watcher.next > published || StoreIds.isAsked(request)) {
+        if (watcher.next > published || this instanceof FollowStream) {
             hub.add(watcher);
         } else {
             // Another member may have told the client that this revision is compacted. Apply that compaction first,
-            // unless the client is a mirror, which can use the events as well.
+            // unless the client is an agent, which can use the events as well.
             shared.member().readIndex().await(READ_INDEX_TIMEOUT_MS).onComplete(current -> addIfOpen(watcher));
         }
         if (watcher.notifyProgress && progressTimer == null) {
@@ -165,15 +163,6 @@ public final class WatchStream extends ServedStream {
                 }
             });
         }
-    }
-
-    private boolean asksForAdmission(WatchCreateRequest request, KeyInterval range) {
-        return leaveQueue == null && range.isEmpty() && PrivateField.ADMISSION.isIn(request);
-    }
-
-    private void enterQueue(long revision, long id) {
-        leaveQueue = shared.admissions().enter(context, () -> sendControl(response(revision, id)));
-        sendControl(response(revision, id).setCreated(true));
     }
 
     private void reject(long revision, String reason) {
@@ -201,7 +190,7 @@ public final class WatchStream extends ServedStream {
         for (Watcher watcher : List.copyOf(watchers.values())) {
             try {
                 access.recheckToken(context);
-                checkWatch(checked, watcher.user, watcher.range);
+                checkWatch(checked, watcher.user, watcher.range, watcher.lease);
             } catch (EtcdException e) {
                 if (!watchers.containsKey(watcher.id)) {
                     return; // the last response has ended the stream
@@ -211,9 +200,9 @@ public final class WatchStream extends ServedStream {
         }
     }
 
-    /** An admission has an empty range, and so has the watcher of a lease, whose keys are checked with each event. */
-    private static void checkWatch(AuthState state, Principal user, KeyInterval range) {
-        if (range.isEmpty()) {
+    /** The keys of a lease are checked with each event. */
+    private static void checkWatch(AuthState state, Principal user, KeyInterval range, long lease) {
+        if (lease != 0) {
             state.checkUser(user);
         } else {
             state.checkRead(user, range);
@@ -236,11 +225,11 @@ public final class WatchStream extends ServedStream {
         }
     }
 
-    private @Nullable String rejectReason(WatchCreateRequest request, KeyInterval range) {
+    private @Nullable String rejectReason(WatchCreateRequest request, KeyInterval range, long lease) {
         if (request.getStartRevision() < 0) {
             return EtcdError.COMPACTED.text();
         }
-        if (range.isEmpty() && Watcher.leaseOf(request, range) == 0 && !asksForAdmission(request, range)) {
+        if (range.isEmpty() && lease == 0) {
             return EMPTY_RANGE;
         }
         if (request.getWatchId() != 0 && watchers.containsKey(request.getWatchId())) {
@@ -413,22 +402,8 @@ public final class WatchStream extends ServedStream {
         return watcher.state == Watcher.State.SYNCED ? ofEvents : hub.published();
     }
 
-    /** Sends a notice about the agent of these instances. A client that does not read misses it. */
-    void sendNotice(boolean missing, Collection<String> keys) {
-        if (writable()) {
-            PrivateField field = missing ? PrivateField.AGENT_MISSING : PrivateField.AGENT_RETURNED;
-            sendControl(response(hub.published(), NO_WATCHER).setUnknownFields(field.with(String.join("\n", keys))));
-        }
-    }
-
-    /** An agent watches each of its leases for as long as it holds it, so the end of such a watch is the first sign of its death. */
-    private void reportDisconnected(Watcher watcher) {
-        try {
-            new RequestAccess(access.state(), watcher.user, shared.store().leases()).checkLeaseRenewal(watcher.lease);
-            shared.member().leaseClock().disconnected(watcher.lease);
-        } catch (EtcdException denied) {
-            // The client is not the holder.
-        }
+    final Stream<Watcher> watchers() {
+        return watchers.values().stream();
     }
 
     /** Whether the client is ready for events. */
@@ -461,16 +436,12 @@ public final class WatchStream extends ServedStream {
     @Override
     protected void release() {
         hub.closed(this);
-        if (endedByClient()) {
-            watchers.values().stream().filter(watcher -> watcher.lease != 0).forEach(this::reportDisconnected);
-        }
+
         watchers.values().forEach(hub::remove);
         watchers.values().forEach(this::unregister);
         openStreams.watchStreams.decrement();
         watchers.clear();
-        if (leaveQueue != null) {
-            leaveQueue.run();
-        }
+
         if (expiryTimer != null) {
             runtime.cancelTimer(expiryTimer);
         }

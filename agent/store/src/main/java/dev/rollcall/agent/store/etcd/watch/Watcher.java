@@ -1,6 +1,5 @@
 package dev.rollcall.agent.store.etcd.watch;
 
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.storage.api.WatchCreateRequest;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;
@@ -25,7 +24,7 @@ final class Watcher {
     final WatchStream stream;
     final KeyInterval range;
 
-    /** See {@link PrivateField#WATCHED_LEASE}; 0 for a watcher of a range. */
+    /** The lease whose keys it watches; 0 for a watcher of a range. */
     final long lease;
 
     /** Watch id, unique on its stream. */
@@ -38,8 +37,6 @@ final class Watcher {
     final boolean fragment;
     /** Whether the client requested periodic progress notifications. */
     final boolean notifyProgress;
-    /** See {@link PrivateField#AGENT_MISSING}. */
-    final boolean wantsNotices;
 
     private final boolean puts;
     private final boolean deletes;
@@ -55,22 +52,17 @@ final class Watcher {
 
     State state = State.CLOSED;
 
-    Watcher(WatchStream stream, long id, KeyInterval range, WatchCreateRequest request, Principal user) {
+    Watcher(WatchStream stream, long id, KeyInterval range, long lease, WatchCreateRequest request, Principal user) {
         this.stream = stream;
         this.id = id;
         this.range = range;
-        this.lease = leaseOf(request, range);
+        this.lease = lease;
         this.user = user;
         this.puts = !request.getFiltersList().contains(WatchCreateRequest.FilterType.NOPUT);
         this.deletes = !request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE);
         this.withPrevious = request.getPrevKv();
         this.fragment = request.getFragment();
         this.notifyProgress = request.getProgressNotify();
-        this.wantsNotices = PrivateField.AGENT_MISSING.isIn(request);
-    }
-
-    static long leaseOf(WatchCreateRequest request, KeyInterval range) {
-        return range.isEmpty() ? PrivateField.WATCHED_LEASE.of(request) : 0;
     }
 
     /** The watcher of a lease also needs the revision before its next one, which has the former leases of the keys. */

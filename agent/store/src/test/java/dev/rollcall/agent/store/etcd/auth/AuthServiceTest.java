@@ -12,10 +12,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.MessageLite;
 import dev.rollcall.agent.store.etcd.MemberBackendFixture;
 import dev.rollcall.agent.store.etcd.TestSink;
+import dev.rollcall.agent.transport.agents.FollowRequest;
+import dev.rollcall.agent.transport.agents.FollowResponse;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.storage.api.AuthDisableRequest;
 import dev.rollcall.storage.api.AuthEnableRequest;
@@ -350,20 +351,22 @@ class AuthServiceTest {
         ok(
                 EtcdMethod.LEASE_GRANT,
                 LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build());
-        WatchRequest.Builder request = WatchRequest.newBuilder();
-        request.getCreateRequestBuilder()
-                .setKey(bytes("x"))
-                .setRangeEnd(bytes("x"))
-                .setUnknownFields(PrivateField.WATCHED_LEASE.with(7));
+        FollowRequest.Builder request = FollowRequest.newBuilder().setLease(7);
+        request.getWatchBuilder().getCreateRequestBuilder();
         TestSink anonymous = new TestSink();
-        local.send(local.open(EtcdMethod.WATCH, as(null), anonymous), request.build());
-        assertTrue(next(anonymous).getCanceled());
+        local.send(local.open(EtcdMethod.FOLLOW, as(null), anonymous), request.build());
+        assertTrue(followed(anonymous).getCanceled());
         TestSink sink = new TestSink();
-        local.send(local.open(EtcdMethod.WATCH, alice(), sink), request.build());
-        assertFalse(next(sink).getCanceled());
+        local.send(local.open(EtcdMethod.FOLLOW, alice(), sink), request.build());
+        assertFalse(followed(sink).getCanceled());
         ok(EtcdMethod.PUT, putOf("secret", "1").setLease(7).build());
         ok(EtcdMethod.PUT, putOf("a", "1").setLease(7).build());
-        assertEquals(bytes("a"), next(sink).getEvents(0).getKv().getKey());
+        assertEquals(bytes("a"), followed(sink).getEvents(0).getKv().getKey());
+    }
+
+    private static WatchResponse followed(TestSink sink) {
+        return MemberBackendFixture.parse(sink.next(), FollowResponse.getDefaultInstance())
+                .getWatch();
     }
 
     @Test

@@ -16,6 +16,8 @@ import dev.rollcall.agent.store.etcd.LimitsBuilder;
 import dev.rollcall.agent.store.etcd.MemberBackendFixture;
 import dev.rollcall.agent.store.etcd.TestSink;
 import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.transport.agents.ReadRangesRequest;
+import dev.rollcall.agent.transport.agents.ReadRangesResponse;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.call.Cancellation;
@@ -318,6 +320,29 @@ class KvServiceTest {
         assertEquals(
                 bytes("1"),
                 response.getResponses(0).getResponseRange().getKvs(0).getValue());
+    }
+
+    @Test
+    void agentReadsRangesWithTheIdOfTheStoreFromMemoryAndFromDisk() {
+        for (boolean cold : List.of(false, true)) {
+            local.close();
+            local = new MemberBackendFixture(
+                    EtcdLimits.DEFAULT, new StateLimits(cold ? 0 : 1 << 20, 1 << 20), cold, MemberRole.VOTER);
+            local.put("a", "1".repeat(300));
+            local.put("b", "2");
+            var both = ReadRangesRequest.newBuilder().addRanges(rangeOf("a")).addRanges(rangeOf("b"));
+
+            ReadRangesResponse read =
+                    local.call(EtcdMethod.READ_RANGES, both.build(), ReadRangesResponse.getDefaultInstance());
+
+            assertEquals(FakeMember.STORE, read.getStoreId());
+            assertEquals(3, read.getResult().getHeader().getRevision());
+            assertEquals(
+                    List.of(bytes("1".repeat(300)), bytes("2")),
+                    read.getResult().getResponsesList().stream()
+                            .map(op -> op.getResponseRange().getKvs(0).getValue())
+                            .toList());
+        }
     }
 
     @Test

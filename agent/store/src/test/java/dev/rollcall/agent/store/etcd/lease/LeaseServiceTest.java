@@ -14,10 +14,10 @@ import dev.rollcall.agent.store.etcd.LimitsBuilder;
 import dev.rollcall.agent.store.etcd.MemberBackendFixture;
 import dev.rollcall.agent.store.etcd.TestSink;
 import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.transport.agents.KeepLeasesResponse;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.StoreIds;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
@@ -234,18 +234,18 @@ class LeaseServiceTest {
     }
 
     @Test
-    void onlyARenewalThatAsksLearnsThatTheMemberIsCurrent() {
+    void anAgentLearnsWithEachRenewalWhetherTheMemberIsCurrent() {
         grant(9, 10);
         TestSink sink = new TestSink();
-        StreamCall stream = local.open(EtcdMethod.LEASE_KEEP_ALIVE, CallContext.INTERNAL, sink);
-        LeaseKeepAliveRequest asking = StoreIds.ask(keepAlive(9).toBuilder()).build();
+        StreamCall stream = local.open(EtcdMethod.KEEP_LEASES, CallContext.INTERNAL, sink);
         local.send(stream, keepAlive(9));
-        assertEquals(0, StoreIds.of(next(sink).getHeader()));
-        local.send(stream, asking);
-        assertEquals(FakeMember.STORE, StoreIds.of(next(sink).getHeader()));
+        KeepLeasesResponse renewed = MemberBackendFixture.parse(sink.next(), KeepLeasesResponse.getDefaultInstance());
+        assertEquals(10, renewed.getRenewal().getTTL());
+        assertTrue(renewed.getCurrent());
         local.member.commitAhead = 1;
-        local.send(stream, asking);
-        assertEquals(0, StoreIds.of(next(sink).getHeader()));
+        local.send(stream, keepAlive(9));
+        assertFalse(MemberBackendFixture.parse(sink.next(), KeepLeasesResponse.getDefaultInstance())
+                .getCurrent());
     }
 
     @Test

@@ -13,10 +13,15 @@ import dev.rollcall.agent.store.etcd.LimitsBuilder;
 import dev.rollcall.agent.store.etcd.MemberBackendFixture;
 import dev.rollcall.agent.store.etcd.TestSink;
 import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
+import dev.rollcall.agent.transport.agents.Admission;
+import dev.rollcall.agent.transport.agents.AdmitRequest;
+import dev.rollcall.agent.transport.agents.DigestLeaseRequest;
+import dev.rollcall.agent.transport.agents.FollowRequest;
+import dev.rollcall.agent.transport.agents.FollowResponse;
+import dev.rollcall.agent.transport.agents.LeaseDigest;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.call.EtcdMethod;
-import dev.rollcall.agent.transport.call.PrivateField;
 import dev.rollcall.agent.transport.call.StreamCall;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
@@ -30,8 +35,6 @@ import dev.rollcall.storage.api.LeaseGrantRequest;
 import dev.rollcall.storage.api.LeaseGrantResponse;
 import dev.rollcall.storage.api.LeaseRevokeRequest;
 import dev.rollcall.storage.api.LeaseRevokeResponse;
-import dev.rollcall.storage.api.LeaseTimeToLiveRequest;
-import dev.rollcall.storage.api.LeaseTimeToLiveResponse;
 import dev.rollcall.storage.api.PutResponse;
 import dev.rollcall.storage.api.RangeRequest;
 import dev.rollcall.storage.api.RangeResponse;
@@ -80,18 +83,16 @@ class WatchStreamTest {
     void agentBeyondTheSlotsWaitsUntilAStreamEndsAndTheLeaderIsTold() {
         List<StreamCall> streams = new ArrayList<>();
         List<TestSink> sinks = new ArrayList<>();
-        var asking = watch("any").setRangeEnd(bytes("any")).setUnknownFields(PrivateField.ADMISSION.with(1));
+
         for (int i = 0; i <= AdmissionQueue.MAX_SLOTS; i++) {
             sinks.add(new TestSink());
             streams.add(local.open(
-                    EtcdMethod.WATCH,
+                    EtcdMethod.ADMIT,
                     new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:" + i, null, null), false, 0),
                     sinks.get(i)));
-            local.send(
-                    streams.get(i),
-                    WatchRequest.newBuilder().setCreateRequest(asking).build());
-            assertTrue(MemberBackendFixture.parse(sinks.get(i).next(), WatchResponse.getDefaultInstance())
-                    .getCreated());
+            local.send(streams.get(i), AdmitRequest.getDefaultInstance());
+            assertFalse(MemberBackendFixture.parse(sinks.get(i).next(), Admission.getDefaultInstance())
+                    .getGranted());
         }
         TestSink last = sinks.get(AdmissionQueue.MAX_SLOTS);
         while (local.member.longWaits.get() == 0) {
@@ -181,32 +182,47 @@ class WatchStreamTest {
                     LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build(),
                     LeaseGrantResponse.getDefaultInstance());
         }
-        var ofLease = watch("x").setRangeEnd(bytes("x")).setUnknownFields(PrivateField.WATCHED_LEASE.with(7));
-        assertFalse(create(ofLease).getCanceled());
+        TestSink agent = followLease(7, 0);
         long[] leases = {0, 7, 7, 8, 8, 7};
         for (long lease : leases) {
             local.call(EtcdMethod.PUT, putOf("a", "").setLease(lease).build(), PutResponse.getDefaultInstance());
         }
-        var state = LeaseTimeToLiveRequest.newBuilder().setID(7).setUnknownFields(PrivateField.LEASE_DIGEST.with(1));
+        var digest = DigestLeaseRequest.newBuilder().setLease(7).build();
         assertEquals(
-                1 + 7 * 7 * 7,
-                PrivateField.LEASE_DIGEST.of(local.call(
-                        EtcdMethod.LEASE_TIME_TO_LIVE, state.build(), LeaseTimeToLiveResponse.getDefaultInstance())));
+                LeaseDigest.newBuilder()
+                        .setStoreId(FakeMember.STORE)
+                        .setRevision(7)
+                        .setDigest(7 * 7 * 7)
+                        .build(),
+                local.call(EtcdMethod.DIGEST_LEASE, digest, LeaseDigest.getDefaultInstance()));
         local.call(
                 EtcdMethod.LEASE_REVOKE,
                 LeaseRevokeRequest.newBuilder().setID(7).build(),
                 LeaseRevokeResponse.getDefaultInstance());
-        assertEquals(List.of(3L, 4L, 5L, 7L, 8L), revisionsThrough(8));
+        assertEquals(List.of(3L, 4L, 5L, 7L, 8L), revisionsThrough(agent, 8));
 
         compact(4);
-        create(ofLease.setStartRevision(5));
-        assertEquals(List.of(5L, 7L, 8L), revisionsThrough(8));
+        assertEquals(List.of(5L, 7L, 8L), revisionsThrough(followLease(7, 5), 8));
     }
 
-    private List<Long> revisionsThrough(long last) {
+    private TestSink followLease(long lease, long startRevision) {
+        FollowRequest.Builder request = FollowRequest.newBuilder().setLease(lease);
+        request.getWatchBuilder().getCreateRequestBuilder().setStartRevision(startRevision);
+        TestSink agent = new TestSink();
+        local.send(local.open(EtcdMethod.FOLLOW, CallContext.INTERNAL, agent), request.build());
+        assertFalse(followed(agent).getCanceled());
+        return agent;
+    }
+
+    private static WatchResponse followed(TestSink agent) {
+        return MemberBackendFixture.parse(agent.next(), FollowResponse.getDefaultInstance())
+                .getWatch();
+    }
+
+    private List<Long> revisionsThrough(TestSink agent, long last) {
         List<Long> all = new ArrayList<>();
         while (!all.contains(last)) {
-            all.addAll(revisions(next()));
+            all.addAll(revisions(followed(agent)));
         }
         return all;
     }

@@ -7,14 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.agent.storeclient.Clients;
 import dev.rollcall.agent.storeclient.EtcdClient;
 import dev.rollcall.agent.storeclient.Upstream;
-import dev.rollcall.agent.storeclient.WatchListener;
 import dev.rollcall.agent.testing.it.AgentMonitor;
 import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.LongTest;
 import dev.rollcall.agent.testing.it.TestCluster;
 import dev.rollcall.agent.testing.it.TestCommands;
+import dev.rollcall.agent.transport.agents.Admission;
+import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.client.fixture.Await;
-import dev.rollcall.storage.api.Event;
+import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.pacing.AdmissionQueue;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -141,20 +144,17 @@ class AdmissionIT {
             connections.add(connection);
             others.add(other);
             Promise<Void> admitted = Promise.promise();
-            other.askForAdmission(new WatchListener() {
+            other.askForAdmission(new StreamSink() {
                 @Override
-                public void events(long revision, List<Event> none) {
-                    admitted.complete();
+                public void send(byte[] message) {
+                    if (Requests.parse(Admission.parser(), message).getGranted()) {
+                        admitted.complete();
+                    }
                 }
 
                 @Override
-                public void compacted(long compactRevision) {
-                    admitted.fail("compacted");
-                }
-
-                @Override
-                public void closed(Throwable cause) {
-                    admitted.tryFail(cause);
+                public void end(@Nullable EtcdException error) {
+                    admitted.tryFail("ended with " + error);
                 }
             });
             Await.value(admitted.future());

@@ -14,7 +14,9 @@ import dev.rollcall.agent.testing.it.LiveCluster.Node;
 import dev.rollcall.agent.testing.it.LongTest;
 import dev.rollcall.agent.testing.it.RealEtcd;
 import dev.rollcall.agent.testing.it.TestCluster;
-import dev.rollcall.agent.transport.call.StoreIds;
+import dev.rollcall.agent.transport.agents.DescribeStoreRequest;
+import dev.rollcall.agent.transport.agents.StoreDescription;
+import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.model.Status;
@@ -197,7 +199,12 @@ class AnotherStoreIT {
     }
 
     private static long storeId(LiveCluster cluster, Node node) {
-        return StoreIds.of(cluster.status(node).getHeader());
+        return cluster.call(
+                        node,
+                        EtcdMethod.DESCRIBE_STORE,
+                        DescribeStoreRequest.getDefaultInstance(),
+                        StoreDescription.parser())
+                .getStoreId();
     }
 
     private void register(String endpoint, String service, int count) {
