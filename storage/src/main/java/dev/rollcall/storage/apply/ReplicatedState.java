@@ -28,7 +28,6 @@ import dev.rollcall.storage.api.TxnRequest;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.auth.RequestAccess;
-import dev.rollcall.storage.auth.ServiceRanges;
 import dev.rollcall.storage.lease.LeaseExpiry;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.Lessor;
@@ -65,8 +64,9 @@ public final class ReplicatedState {
     private final KvStore kv;
     private final KvWriter writer;
     private final Compactor compactor;
-    private final LeaseTable leases = new LeaseTable();
-    private final Lessor lessor = new Lessor(leases);
+    private final CountedKeys counted;
+    private final LeaseTable leases;
+    private final Lessor lessor;
     private final MemberTable members = new MemberTable();
     private final AlarmTable alarms = new AlarmTable();
     private final AuthTable auth = new AuthTable();
@@ -85,6 +85,9 @@ public final class ReplicatedState {
 
     /** @param maxChanges limit for changes in one revision, which must be the same on all members */
     ReplicatedState(StateImage image, ValueLoader cold, StateLimits limits, int maxChanges) {
+        counted = limits.counted();
+        leases = new LeaseTable(counted::marks);
+        lessor = new Lessor(leases);
         StateMeta meta = image.meta();
         applied = meta.applied();
         appliedTerm = meta.term();
@@ -97,7 +100,7 @@ public final class ReplicatedState {
         memberCommands = new MemberCommands(members, pending);
         authCommands = new AuthCommands(auth, pending);
         audit = new AuditTrail(auth, pending, members);
-        trustCommands = new TrustCommands(auth, pending, kv, kvCommands, audit);
+        trustCommands = new TrustCommands(auth, pending, kv, kvCommands, audit, counted);
         image.alarms().forEach(alarms::raise);
         image.members().forEach(members::put);
         auth.restore(image.auth());
@@ -113,7 +116,7 @@ public final class ReplicatedState {
     }
 
     private void trackUsage(Permission granted) {
-        ServiceRanges.of(granted).forEach(kv.usage()::track);
+        counted.measuredFor(granted).forEach(kv.usage()::track);
     }
 
     /** Restores the state from a state file. Entries above its {@code applied} index must be applied next. */

@@ -22,7 +22,6 @@ import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.auth.AuthRows;
 import dev.rollcall.storage.auth.AuthTable;
 import dev.rollcall.storage.auth.Principal;
-import dev.rollcall.storage.auth.ServiceRanges;
 import dev.rollcall.storage.auth.TrustState;
 import dev.rollcall.storage.mvcc.KvStore;
 import dev.rollcall.storage.row.AuthRow;
@@ -42,7 +41,8 @@ import java.util.stream.Stream;
  * Applies changes of authorities, invitations and enrollments. They create no auth revision, which would fail the requests of
  * others. Owned by the apply thread.
  */
-record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvCommands keys, AuditTrail audit) {
+record TrustCommands(
+        AuthTable table, PendingBatch pending, KvStore kv, KvCommands keys, AuditTrail audit, CountedKeys counted) {
     static final int ENROLLMENTS_MAX = 10_000;
     static final int INVITATIONS_MAX = 10_000;
 
@@ -138,8 +138,9 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
                 .filter(role ->
                         !table.state().roles().containsKey(role.getName().toStringUtf8()))
                 .toList();
-        created.forEach(role ->
-                role.getKeyPermissionList().stream().flatMap(ServiceRanges::of).forEach(kv.usage()::track));
+        created.forEach(role -> role.getKeyPermissionList().stream()
+                .flatMap(counted::measuredFor)
+                .forEach(kv.usage()::track));
         return created.stream().map(AuthRows::of).toList();
     }
 
@@ -336,7 +337,8 @@ record TrustCommands(AuthTable table, PendingBatch pending, KvStore kv, KvComman
                 .flatMap(each -> each.getRolesList().stream())
                 .flatMap(role -> Stream.ofNullable(table.state().roles().get(role)))
                 .flatMap(role -> role.getKeyPermissionList().stream())
-                .forEach(permission -> ServiceRanges.of(permission).findFirst().ifPresent(kv.usage()::untrack));
+                .forEach(permission ->
+                        counted.measuredFor(permission).findFirst().ifPresent(kv.usage()::untrack));
         restrict(rows, ended);
         keys.deleteAll(
                 ended.stream().flatMap(each -> each.getPrefixesList().stream()).toList());

@@ -16,7 +16,7 @@ final class Lease {
     volatile long digest;
 
     int keyCount;
-    int instanceCount;
+    int marks;
 
     @Nullable
     String owner;

@@ -1,9 +1,7 @@
 package dev.rollcall.storage.lease;
 
 import dev.rollcall.storage.row.LeaseRow;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -11,6 +9,8 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * only the apply thread writes.
  */
 public final class LeaseTable {
-    private static final byte[] INSTANCES = "rollcall/instances/".getBytes(StandardCharsets.US_ASCII);
 
     /** Most heap use of a lease, here and in the leader's {@link Lessor}. */
     public static final int LEASE_BYTES = 340;
@@ -32,9 +31,16 @@ public final class LeaseTable {
     private volatile ConcurrentSkipListMap<Long, Lease> leases = new ConcurrentSkipListMap<>();
     private final LeaseCounts counts = new LeaseCounts();
     private final AtomicLong bytes = new AtomicLong();
-    private final AtomicLong withInstances = new AtomicLong();
+    private final AtomicLong marked = new AtomicLong();
     /** Number of leases by user. Owners are not stored, so leases from a state file have none. */
     private final ConcurrentSkipListMap<String, Integer> owned = new ConcurrentSkipListMap<>();
+
+    private final Predicate<byte[]> marks;
+
+    /** @param marks whether a key marks its lease; see {@link LeaseHolders} */
+    public LeaseTable(Predicate<byte[]> marks) {
+        this.marks = marks;
+    }
 
     /** The lease and its current keys, or null. */
     public @Nullable LeaseView view(long id) {
@@ -92,19 +98,22 @@ public final class LeaseTable {
         return lease == null ? null : Collections.unmodifiableNavigableSet(lease.keys.asSet());
     }
 
-    /** The keys of a lease that are records of instances. */
-    public Stream<byte[]> instanceKeys(long id) {
+    /** The keys that mark a lease. */
+    public Stream<byte[]> marksOf(long id) {
         Lease lease = leases.get(id);
-        return lease == null ? Stream.empty() : lease.keys.asSet().stream().filter(LeaseTable::isInstance);
+        return lease == null ? Stream.empty() : lease.keys.asSet().stream().filter(marks);
     }
 
-    private static boolean isInstance(byte[] key) {
-        return Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length);
+    /** Number of marked leases. */
+    public long countMarked() {
+        return marked.get();
     }
 
-    /** Number of leases that have an instance of a service. */
-    public long countWithInstances() {
-        return withInstances.get();
+    /** The marked leases with these ids and those between. Apply thread. */
+    public LongStream markedBetween(long first, long last) {
+        return leases.subMap(first, true, last, true).values().stream()
+                .filter(lease -> lease.marks > 0)
+                .mapToLong(lease -> lease.id);
     }
 
     @Nullable
@@ -152,7 +161,7 @@ public final class LeaseTable {
         leases = next.leases;
         owned.clear();
         bytes.set(next.bytes());
-        withInstances.set(next.countWithInstances());
+        marked.set(next.countMarked());
     }
 
     public void attach(long id, byte[] key) {
@@ -192,10 +201,10 @@ public final class LeaseTable {
     private void count(Lease lease, byte[] key, int change) {
         bytes.addAndGet((long) change * KEY_BYTES);
         lease.keyCount += change;
-        if (isInstance(key)) {
-            int before = Integer.signum(lease.instanceCount);
-            lease.instanceCount += change;
-            withInstances.addAndGet(Integer.signum(lease.instanceCount) - before);
+        if (marks.test(key)) {
+            int before = Integer.signum(lease.marks);
+            lease.marks += change;
+            marked.addAndGet(Integer.signum(lease.marks) - before);
         }
     }
 

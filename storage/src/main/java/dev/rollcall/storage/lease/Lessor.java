@@ -1,14 +1,10 @@
 package dev.rollcall.storage.lease;
 
-import dev.rollcall.storage.api.pacing.Crowd;
-import dev.rollcall.storage.api.pacing.MissingAgents;
-import dev.rollcall.storage.api.pacing.ReturningAgents;
 import dev.rollcall.storage.row.LeaseRow;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A renewal only moves the deadline. The timer is moved in the queue when its old position is due, so a renewal
  * costs one map lookup.
  *
- * <p>A timer is also due when a renewal is overdue. A lease with instances then joins the {@link MissingAgents}.
+ * <p>A timer is also due when a renewal is overdue. The {@link LeaseHolders} are then told.
  *
  * <p>A new leader starts {@value #TIMERS_PER_TICK} timers in each tick, and that of a lease as soon as it is asked for. All count from
  * the election. Nothing expires until all are started.
@@ -72,14 +68,27 @@ public final class Lessor {
     private long electedAt;
     private List<Lease> inFlight = List.of();
     private long now;
-    private ReturningAgents agents = new ReturningAgents(0, Crowd.NONE);
-    private MissingAgents missing = new MissingAgents();
+    private LeaseHolders holders = new LeaseHolders() {};
     private long term;
     /** Keys that may expire now; negative after a lease with more keys than allowed. */
     private int allowance;
 
     public Lessor(LeaseTable table) {
         this.table = table;
+    }
+
+    public LeaseTable table() {
+        return table;
+    }
+
+    /** Call it before the first election. */
+    public void reportTo(LeaseHolders newHolders) {
+        holders = newHolders;
+    }
+
+    /** The time that has been counted. */
+    public long nowMs() {
+        return now * TICK_MS;
     }
 
     /**
@@ -92,7 +101,7 @@ public final class Lessor {
         term = leaderTerm;
         leadership++;
         electedAt = now;
-        agents = new ReturningAgents(now * TICK_MS, new Crowd(table.countWithInstances()));
+        holders.elected();
         firstUntimed = Long.MIN_VALUE;
         startInheritedTimers();
     }
@@ -123,41 +132,12 @@ public final class Lessor {
 
     /** Stops all timers. Called when this member is no longer the leader. */
     public void resign() {
-        missing = new MissingAgents();
+        holders.resigned();
         term = 0;
         firstUntimed = null;
         slots.clear();
         queue.clear();
         inFlight = List.of();
-    }
-
-    /** Notes that agents wait for a voter, which delays the expiry of instances; see {@link ReturningAgents}. */
-    public void agentsWaiting() {
-        agents.waiting(now * TICK_MS);
-    }
-
-    /** Notes that the holder of a lease has lost its connection to a member. */
-    public void disconnected(long leaseId) {
-        Lease lease = timed(leaseId);
-        if (lease != null && lease.instanceCount > 0) {
-            missing.add(leaseId, now * TICK_MS);
-        }
-    }
-
-    /** Notes that the process of a member has ended, and with it the holder of its {@link OwnLeaseIds own leases}. */
-    public void memberGone(long memberId) {
-        for (Iterator<Lease> leases = table.from(OwnLeaseIds.first(memberId)); leases.hasNext(); ) {
-            long id = leases.next().id;
-            if (id != OwnLeaseIds.of(memberId, id)) {
-                return;
-            }
-            disconnected(id);
-        }
-    }
-
-    /** See {@link MissingAgents#takeNotices}. */
-    public Map<Long, Boolean> takeNotices() {
-        return missing.takeNotices(now * TICK_MS);
     }
 
     public boolean leading() {
@@ -186,11 +166,9 @@ public final class Lessor {
             return EXPIRING;
         }
         lease.renewalTicks = (int) Math.max(0, Math.min(now - renewedAt(lease), Integer.MAX_VALUE));
-        missing.renewed(leaseId);
+
         lease.deadline = Math.max(lease.deadline, deadline(now, lease.ttlSeconds));
-        if (lease.inherited && lease.instanceCount > 0) {
-            agents.returned(now * TICK_MS, lease.ttlSeconds * 1_000);
-        }
+        holders.renewed(leaseId, lease.ttlSeconds * 1_000, lease.inherited && lease.marks > 0);
         lease.inherited = false;
         table.counts().renew();
         return lease.ttlSeconds;
@@ -245,9 +223,8 @@ public final class Lessor {
     private @Nullable Lease nextDue() {
         while (!queue.isEmpty() && queue.first().queuedAt <= now) {
             Lease first = queue.first();
-            if (first.deadline <= now && first.instanceCount > 0) {
-                Crowd crowd = new Crowd(table.countWithInstances());
-                long earliestMs = agents.earliestExpiryMs(now * TICK_MS, first.ttlSeconds * 1_000, crowd);
+            if (first.deadline <= now && first.marks > 0) {
+                long earliestMs = holders.earliestExpiryMs(first.ttlSeconds * 1_000);
                 first.deadline = Math.max(first.deadline, earliestMs / TICK_MS);
             }
             if (first.deadline <= now) {
@@ -260,17 +237,14 @@ public final class Lessor {
         return null;
     }
 
-    /** Adds a lease to the missing agents if its renewal is overdue, and returns when to look again. */
+    /** Reports a lease if its renewal is overdue, and returns when to look again. */
     private long reviewHolder(Lease lease) {
         long overdueAt = overdueAt(lease);
-        if (now < overdueAt || lease.instanceCount == 0) {
+        if (now < overdueAt || lease.marks == 0) {
             return now < overdueAt ? overdueAt : lease.deadline;
         }
         long patienceMs = (overdueAt - renewedAt(lease)) * TICK_MS;
-        Crowd crowd = new Crowd(table.countWithInstances());
-        boolean added = agents.earliestExpiryMs(now * TICK_MS, patienceMs, crowd) <= now * TICK_MS
-                && missing.add(lease.id, now * TICK_MS);
-        return now + (added ? patienceMs : MissingAgents.RETRY_MS) / TICK_MS;
+        return now + holders.overdue(lease.id, patienceMs) / TICK_MS;
     }
 
     /** A lease that this leader has extended counts as renewed accordingly. */
@@ -278,9 +252,8 @@ public final class Lessor {
         return lease.deadline - deadline(0, lease.ttlSeconds);
     }
 
-    private static long overdueAt(Lease lease) {
-        return renewedAt(lease)
-                + MissingAgents.overdueAfterMs(lease.ttlSeconds * 1_000, lease.renewalTicks * TICK_MS) / TICK_MS;
+    private long overdueAt(Lease lease) {
+        return renewedAt(lease) + holders.patienceMs(lease.ttlSeconds * 1_000, lease.renewalTicks * TICK_MS) / TICK_MS;
     }
 
     /**
@@ -308,7 +281,7 @@ public final class Lessor {
         Lease removed = timed(leaseId);
         if (removed != null) {
             queue.remove(removed);
-            missing.ended(leaseId);
+            holders.ended(leaseId);
         }
     }
 

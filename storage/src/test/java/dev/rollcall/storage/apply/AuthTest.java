@@ -199,7 +199,7 @@ class AuthTest {
     @Test
     void checksLeasesWithManyScatteredKeysQuickly() {
         enable();
-        LeaseTable leases = new LeaseTable();
+        LeaseTable leases = new LeaseTable(key -> false);
         leases.grant(new LeaseRow(7, 60, 1));
         leases.attach(7, bytes("e"));
         for (int i = 0; i < 100_000; i++) {

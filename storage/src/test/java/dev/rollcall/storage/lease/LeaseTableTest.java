@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeaseTableTest {
     private static final byte[] KEY = {1};
 
-    private final LeaseTable table = new LeaseTable();
+    private final LeaseTable table = new LeaseTable(key -> false);
 
     @ParameterizedTest
     @CsvSource({"20, 10", "2000, 10", "20, 140"})
@@ -51,7 +51,7 @@ class LeaseTableTest {
         // Attaching the same key again changes nothing.
         table.attach(7, KEY);
         assertEquals(withKey, table.bytes());
-        LeaseTable replacement = new LeaseTable();
+        LeaseTable replacement = new LeaseTable(key -> false);
         replacement.adopt(table);
         assertEquals(withKey, replacement.bytes());
         table.detach(7, KEY);

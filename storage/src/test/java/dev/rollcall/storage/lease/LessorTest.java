@@ -5,10 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.storage.row.LeaseRow;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -17,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class LessorTest {
     private static final int SECOND = Lessor.TICKS_PER_SECOND;
 
-    private final LeaseTable table = new LeaseTable();
+    private final LeaseTable table = new LeaseTable(key -> false);
     private final Lessor lessor = new Lessor(table);
 
     @Test
@@ -42,158 +40,6 @@ class LessorTest {
         }
         assertEquals(List.of(), ticks(2 * SECOND));
         assertEquals(List.of(1L), ticks(1));
-    }
-
-    @Test
-    void instancesExpireOneTtlAfterTheQueuesAreEmpty() {
-        lessor.becomeLeader(5);
-        agents(1_001);
-        grant(2_000, 2);
-        lessor.agentsWaiting();
-        assertEquals(List.of(2_000L), ticks(3 * SECOND), "only the lease without instances");
-        lessor.revoked(2_000);
-        table.remove(2_000);
-        lessor.expiryDone();
-        for (int second = 0; second < 30; second++) {
-            assertEquals(List.of(), ticks(SECOND));
-            lessor.agentsWaiting();
-        }
-
-        assertEquals(List.of(), ticks(10 * SECOND - 1));
-        assertEquals(LeaseExpiry.MAX_LEASES, ticks(1).size());
-    }
-
-    @Test
-    void leaderThatHasHeardFromNoAgentWaitsForThem() {
-        agents(1_001);
-        lessor.becomeLeader(5);
-        assertEquals(List.of(), ticks(25 * SECOND));
-        LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
-        assertEquals(List.of(), ticks(6 * SECOND));
-        LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
-        assertEquals(List.of(1_001L), ticks(5 * SECOND));
-    }
-
-    @Test
-    void agentsThatRenewLateAfterAnElectionCountAsWaiting() {
-        agents(1_001);
-        lessor.becomeLeader(5);
-        ticks(6 * SECOND);
-        for (long id = 1; id <= 1_000; id++) {
-            assertEquals(10, lessor.renew(id));
-            assertEquals(List.of(), ticks(3));
-        }
-        assertEquals(List.of(), ticks(5 * SECOND));
-        LongStream.rangeClosed(1, 1_000).forEach(lessor::renew);
-        assertEquals(List.of(1_001L), ticks(5 * SECOND));
-    }
-
-    @Test
-    void usualElectionDelaysNoInstances() {
-        agents(750);
-        grant(1_000, 60);
-        attach(1_000, 1);
-        assertEquals(750, table.countWithInstances());
-        lessor.becomeLeader(5);
-        ticks(3 * SECOND);
-        LongStream.rangeClosed(251, 750).forEach(lessor::renew);
-        assertEquals(250, ticks(7 * SECOND + 1).size());
-    }
-
-    @Test
-    void queueThatNeverEmptiesDelaysInstancesForALimitedTime() {
-        agents(250);
-        lessor.becomeLeader(5);
-        for (int second = 0; second < 24; second++) {
-            lessor.agentsWaiting();
-            assertEquals(List.of(), ticks(SECOND));
-        }
-        lessor.agentsWaiting();
-        assertEquals(250, ticks(SECOND).size());
-    }
-
-    @Test
-    void agentIsMissingFromAnOverdueRenewalUntilItsNextOne() {
-        agents(1);
-        grant(2, 10);
-        lessor.becomeLeader(5);
-        ticks(3 * SECOND + SECOND / 2);
-        lessor.renew(1);
-        ticks(4 * SECOND);
-        assertEquals(Map.of(), lessor.takeNotices(), "a lease without instances has no agent");
-        ticks(SECOND / 6);
-        assertEquals(Map.of(1L, true), lessor.takeNotices());
-        assertEquals(Map.of(), lessor.takeNotices());
-        ticks(4 * SECOND);
-        assertEquals(Map.of(1L, true), lessor.takeNotices(), "repeated before it ends");
-        lessor.renew(1);
-        assertEquals(Map.of(1L, false), lessor.takeNotices());
-    }
-
-    @Test
-    void closedConnectionMakesAnAgentMissingAndLeavesItsLease() {
-        agents(1);
-        lessor.becomeLeader(5);
-        lessor.disconnected(1);
-        lessor.disconnected(77);
-        assertEquals(Map.of(1L, true), lessor.takeNotices());
-        assertEquals(List.of(), ticks(10 * SECOND));
-        assertEquals(List.of(1L), ticks(1));
-    }
-
-    @Test
-    void agentOfAMemberIsMissingWhenThatMemberIsGone() {
-        agents(1);
-        long own = OwnLeaseIds.of(-7, 99);
-        for (long id : List.of(own, OwnLeaseIds.of(-6, 0))) {
-            grant(id, 10);
-            table.attach(id, ("rollcall/instances/web/" + id).getBytes(StandardCharsets.US_ASCII));
-        }
-        lessor.becomeLeader(5);
-        lessor.memberGone(-7);
-        assertEquals(Map.of(own, true), lessor.takeNotices());
-    }
-
-    @Test
-    void programThatRenewsRarelyIsMissingOnlyOnce() {
-        agents(1);
-        lessor.becomeLeader(5);
-        ticks(8 * SECOND);
-        lessor.renew(1);
-        lessor.takeNotices();
-        for (int i = 0; i < 5; i++) {
-            ticks(8 * SECOND);
-            lessor.renew(1);
-            assertEquals(Map.of(), lessor.takeNotices());
-        }
-    }
-
-    @Test
-    void hundredsOfMissingAgentsCauseFewNotices() {
-        lessor.becomeLeader(5);
-        agents(500);
-        LongStream.rangeClosed(1, 500).forEach(lessor::disconnected);
-        assertEquals(32, lessor.takeNotices().size());
-        ticks(9 * SECOND);
-        assertEquals(32 + 4 * 8, lessor.takeNotices().size(), 4);
-    }
-
-    @Test
-    void noRenewalIsOverdueWhileAgentsWaitForTheVoters() {
-        lessor.becomeLeader(5);
-        agents(500);
-        for (int second = 0; second < 9; second++) {
-            lessor.agentsWaiting();
-            ticks(SECOND);
-        }
-        assertEquals(Map.of(), lessor.takeNotices());
-    }
-
-    private void agents(int count) {
-        for (long id = 1; id <= count; id++) {
-            grant(id, 10);
-            table.attach(id, ("rollcall/instances/web/" + id).getBytes(StandardCharsets.US_ASCII));
-        }
     }
 
     @Test

@@ -2,12 +2,12 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.IdentityChecks;
 import dev.rollcall.agent.transport.call.EtcdMethod;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import dev.rollcall.storage.api.DescribeRequest;
 import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.Enrollment;
 import dev.rollcall.storage.api.RotateRequest;
 import dev.rollcall.storage.api.RotateResponse;
-import dev.rollcall.storage.api.pacing.Crowd;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.rollcall.agent.storeclient;
 
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.client.balance.Backoff;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

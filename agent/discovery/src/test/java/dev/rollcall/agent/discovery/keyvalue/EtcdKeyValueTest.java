@@ -393,6 +393,7 @@ class EtcdKeyValueTest {
     @Test
     void listsThatBeginTogetherShareOneCall() {
         fill(30);
+        backend.store().setStoreId(1);
         int before = backend.contexts.size();
         List<KeyValue.Pair> listed = new ArrayList<>();
         server.call(() -> Future.all(Stream.of("p/000", "p/001", "q/")
@@ -412,12 +413,12 @@ class EtcdKeyValueTest {
         Future<KeyValue.Scan> scan = server.on(() -> store.scan("p/", false, page -> {
             listed.addAll(page);
             if (pages.incrementAndGet() == 1) {
-                backend.fail(EtcdMethod.RANGE, EtcdError.NO_LEADER.exception());
+                backend.fail(EtcdMethod.READ_RANGES, EtcdError.NO_LEADER.exception());
             }
         }));
         server.until("a page has failed twice", () -> backend.contexts.size() >= 4);
         backend.store().setStoreId(restored ? 2 : 1);
-        backend.restore(EtcdMethod.RANGE);
+        backend.restore(EtcdMethod.READ_RANGES);
 
         assertEquals(!restored, ServerFixture.await(scan.map(true).otherwise(false)));
         assertEquals(restored ? 256 : 2_000, listed.size());

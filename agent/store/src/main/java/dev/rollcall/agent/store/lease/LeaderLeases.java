@@ -26,6 +26,7 @@ public final class LeaderLeases {
     private record Deferred(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {}
 
     private final Lessor lessor;
+    private final AgentLeases agents;
     private final ObjLongConsumer<byte[]> expirer;
     private Consumer<Map<Long, Boolean>> onNotices = notices -> {};
     private List<Deferred> deferred = new ArrayList<>();
@@ -38,6 +39,7 @@ public final class LeaderLeases {
      */
     public LeaderLeases(Lessor lessor, ObjLongConsumer<byte[]> expirer) {
         this.lessor = lessor;
+        this.agents = new AgentLeases(lessor);
         this.expirer = expirer;
     }
 
@@ -60,13 +62,13 @@ public final class LeaderLeases {
         if (!due.isEmpty()) {
             expirer.accept(new LeaseExpiry(due).encode(), lessor.term());
         }
-        Map<Long, Boolean> notices = lessor.takeNotices();
+        Map<Long, Boolean> notices = agents.takeNotices();
         if (!notices.isEmpty()) {
             onNotices.accept(notices);
         }
     }
 
-    /** Sets the listener of {@link Lessor#takeNotices}, before the apply thread starts. */
+    /** Sets the listener of the notices about missing agents, before the apply thread starts. */
     public void onNotices(Consumer<Map<Long, Boolean>> listener) {
         onNotices = listener;
     }
@@ -89,16 +91,16 @@ public final class LeaderLeases {
 
     private boolean tryProcess(LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
         if (batch.requests().isEmpty()) {
-            lessor.agentsWaiting();
+            agents.waiting();
         }
         long[] seconds = new long[batch.requests().size()];
         for (int i = 0; i < seconds.length; i++) {
             Request request = batch.requests().get(i);
             boolean renews = request.kind() == Kind.RENEW;
             if (request.kind() == Kind.DISCONNECTED) {
-                lessor.disconnected(request.leaseId());
+                agents.disconnected(request.leaseId());
             } else if (request.kind() == Kind.MEMBER_GONE) {
-                lessor.memberGone(request.leaseId());
+                agents.memberGone(request.leaseId());
             }
             seconds[i] = renews ? lessor.renew(request.leaseId()) : remaining(request.leaseId());
             if (renews && seconds[i] == Lessor.EXPIRING) {

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.store.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rollcall.agent.store.lease.DiscoveryKeys;
 import dev.rollcall.agent.store.peer.ClusterInfo;
 import dev.rollcall.agent.store.peer.PeerPortHolder;
 import dev.rollcall.agent.store.port.MemberConfig;
@@ -122,7 +123,8 @@ public record MemberFiles(
     /** Limits of the state in memory, from the size of the heap. */
     public static StateLimits stateLimits() {
         HeapShares heap = HeapShares.ofThisProcess();
-        return new StateLimits(heap.valueCacheBytes(), heap.eventCacheBytes(), heap.indexBytes(), FreeHeap::has);
+        return new StateLimits(
+                heap.valueCacheBytes(), heap.eventCacheBytes(), heap.indexBytes(), FreeHeap::has, new DiscoveryKeys());
     }
 
     /** The current state file. */

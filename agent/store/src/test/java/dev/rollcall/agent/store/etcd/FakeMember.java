@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.store.IdleMemberInfo;
 import dev.rollcall.agent.store.etcd.serving.MemberComponents;
 import dev.rollcall.agent.store.etcd.serving.StoreViews;
+import dev.rollcall.agent.store.lease.DiscoveryKeys;
 import dev.rollcall.agent.store.port.LeaderMover;
 import dev.rollcall.agent.store.port.LeaseClock;
 import dev.rollcall.agent.store.port.Proposer;
@@ -116,7 +117,7 @@ public final class FakeMember extends IdleMemberInfo
     public FakeMember(Vertx vertx, StateLimits limits, boolean cold, MemberRole role) {
         this.vertx = vertx;
         this.cold = cold;
-        state = ReplicatedState.recover(EmptyStateImage.IMAGE, file::get, limits);
+        state = ReplicatedState.recover(EmptyStateImage.IMAGE, file::get, limits.counting(new DiscoveryKeys()));
         onApply(() -> {
             state.bootstrap(List.of(new MemberRow(
                     MEMBER, "one", role, List.of("http://127.0.0.1:2380"), List.of("http://127.0.0.1:2379"))));

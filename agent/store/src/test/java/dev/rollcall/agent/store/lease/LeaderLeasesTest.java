@@ -21,7 +21,7 @@ class LeaderLeasesTest {
     private static final long AGENTS = 5_000;
     private static final int TTL = 10;
 
-    private final LeaseTable table = new LeaseTable();
+    private final LeaseTable table = new LeaseTable(new DiscoveryKeys()::marks);
     private final Lessor lessor = new Lessor(table);
     private final List<Long> expired = new ArrayList<>();
     private final LeaderLeases leases = new LeaderLeases(

@@ -30,7 +30,7 @@ class LeaseRouterTest {
             raft,
             (to, type, payload) -> sent.add(LeaseRenewalBatch.decode(Buffer.buffer(payload))),
             new LinearizableReads(TestRuntime.REAL, 7_000, raft, (index, actions) -> {}),
-            new LeaderLeases(new Lessor(new LeaseTable()), (body, term) -> {}));
+            new LeaderLeases(new Lessor(new LeaseTable(key -> false)), (body, term) -> {}));
 
     private void respond(LeaseRenewalBatch batch, boolean led) {
         router.resultReceived(new LeaseRenewalResult(

@@ -2,6 +2,7 @@ package dev.rollcall.agent.store.sim;
 
 import dev.rollcall.agent.store.apply.ApplyLoop;
 import dev.rollcall.agent.store.consensus.RaftComponent;
+import dev.rollcall.agent.store.lease.DiscoveryKeys;
 import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.LogStore;
@@ -55,7 +56,7 @@ final class SimDisk implements LogStore, ApplyLoop.StateFile, RaftComponent {
             member.runtime.preempt();
             return content.value(row);
         };
-        return ReplicatedState.recover(content.image(), values, limits);
+        return ReplicatedState.recover(content.image(), values, limits.counting(new DiscoveryKeys()));
     }
 
     @Override

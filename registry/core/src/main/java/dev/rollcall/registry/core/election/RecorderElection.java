@@ -10,7 +10,7 @@ import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.platform.loop.EventLoop;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

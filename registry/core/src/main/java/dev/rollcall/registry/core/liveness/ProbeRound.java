@@ -5,7 +5,7 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceInstance;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

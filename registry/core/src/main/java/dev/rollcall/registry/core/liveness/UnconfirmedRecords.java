@@ -10,7 +10,7 @@ import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.storage.api.pacing.MissingAgents;
+import dev.rollcall.registry.platform.pacing.MissingAgents;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -24,7 +24,7 @@ import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.model.WarmUp;
 import dev.rollcall.registry.platform.loop.EventLoop;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.HashMap;

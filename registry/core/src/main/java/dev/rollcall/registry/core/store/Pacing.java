@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.store;
 
 import dev.rollcall.registry.platform.loop.EventLoop;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 

@@ -10,7 +10,7 @@ import dev.rollcall.registry.model.Evidence;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.platform.loop.EventLoop;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -11,7 +11,7 @@ import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.fixture.VertxHosts;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.PortProtocol;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;

@@ -1,7 +1,7 @@
 package dev.rollcall.registry.core.sim;
 
-import dev.rollcall.storage.api.pacing.AdmissionQueue;
-import dev.rollcall.storage.api.pacing.AdmissionTicks;
+import dev.rollcall.registry.platform.pacing.AdmissionQueue;
+import dev.rollcall.registry.platform.pacing.AdmissionTicks;
 import java.util.ArrayDeque;
 import java.util.Queue;
 

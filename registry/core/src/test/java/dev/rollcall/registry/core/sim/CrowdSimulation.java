@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.InstanceRecord;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.rollcall.registry.core.sim;
 
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
-import dev.rollcall.storage.api.pacing.Crowd;
-import dev.rollcall.storage.api.pacing.ReturningAgents;
+import dev.rollcall.registry.platform.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.ReturningAgents;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
 import java.util.HashSet;

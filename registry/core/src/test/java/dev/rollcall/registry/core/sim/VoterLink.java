@@ -9,7 +9,7 @@ import dev.rollcall.registry.core.store.KeyValue.WatchHandler;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.Pacing;
 import dev.rollcall.registry.core.store.mirror.CatchUp;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.Method;

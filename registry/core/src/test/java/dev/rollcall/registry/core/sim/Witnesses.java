@@ -6,7 +6,7 @@ import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
-import dev.rollcall.storage.api.pacing.MissingAgents;
+import dev.rollcall.registry.platform.pacing.MissingAgents;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;

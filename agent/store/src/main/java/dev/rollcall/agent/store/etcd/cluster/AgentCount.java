@@ -9,7 +9,7 @@ import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 record AgentCount(SharedComponents shared) {
     long among(int members) {
         long withLease = Math.min(
-                shared.store().leases().countWithInstances(),
+                shared.store().leases().countMarked(),
                 shared.openStreams().watchStreams.sum() * members);
         return withLease + shared.admissions().waiting();
     }

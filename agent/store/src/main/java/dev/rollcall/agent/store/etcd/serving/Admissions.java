@@ -4,8 +4,8 @@ import dev.rollcall.agent.store.port.LeaseClock;
 import dev.rollcall.agent.store.port.MemberRuntime;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.net.DecodeQueue;
-import dev.rollcall.storage.api.pacing.AdmissionQueue;
-import dev.rollcall.storage.api.pacing.AdmissionTicks;
+import dev.rollcall.registry.platform.pacing.AdmissionQueue;
+import dev.rollcall.registry.platform.pacing.AdmissionTicks;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 

@@ -1,11 +1,11 @@
 package dev.rollcall.agent.store.etcd.serving;
 
+import dev.rollcall.agent.store.lease.DiscoveryKeys;
 import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.registry.platform.heap.HeapPool;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.PutRequest;
-import dev.rollcall.storage.auth.ServiceRanges;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.mvcc.RangeUsage;
 import dev.rollcall.storage.mvcc.RangeUsage.Size;
@@ -41,7 +41,7 @@ final class ServiceShares {
     /** What the services of a user hold; empty if it is not the user of a service. */
     Optional<Size> heldBy(String user) {
         RangeUsage usage = store.kv().usage();
-        return ServiceRanges.writableBy(store.auth().state(), user).stream()
+        return DiscoveryKeys.writableBy(store.auth().state(), user).stream()
                 .map(range -> usage.between(
                         range.getKey().toByteArray(), range.getRangeEnd().toByteArray()))
                 .flatMap(Optional::stream)

@@ -20,7 +20,7 @@ public record AgentNotice(boolean missing, List<byte[]> keys) {
     public static AgentNotice of(boolean missing, Map<Long, Boolean> missingByLease, LeaseTable leases) {
         List<byte[]> keys = missingByLease.entrySet().stream()
                 .filter(lease -> lease.getValue() == missing)
-                .flatMap(lease -> leases.instanceKeys(lease.getKey()).limit(MAX_KEYS_OF_LEASE))
+                .flatMap(lease -> leases.marksOf(lease.getKey()).limit(MAX_KEYS_OF_LEASE))
                 .limit(MAX_KEYS)
                 .toList();
         return new AgentNotice(missing, keys);

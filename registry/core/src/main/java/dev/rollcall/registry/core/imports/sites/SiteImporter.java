@@ -12,7 +12,7 @@ import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.platform.loop.EventLoop;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;

@@ -10,7 +10,7 @@ import dev.rollcall.registry.core.fixture.InMemoryKeyValue;
 import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.Pacing;
-import dev.rollcall.storage.api.pacing.Crowd;
+import dev.rollcall.registry.platform.pacing.Crowd;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;

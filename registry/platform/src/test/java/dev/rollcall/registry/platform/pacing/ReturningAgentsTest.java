@@ -1,4 +1,4 @@
-package dev.rollcall.storage.api.pacing;
+package dev.rollcall.registry.platform.pacing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package dev.rollcall.storage.lease;
+package dev.rollcall.agent.store.lease;
 
 /**
  * The ids of the leases that the agent of a member requests for itself. No other member has a connection to their holder, so their upper
@@ -12,6 +12,11 @@ public final class OwnLeaseIds {
     /** Returns the lowest id of a member. */
     static long first(long memberId) {
         return (memberId << RANDOM_BITS) & Long.MAX_VALUE;
+    }
+
+    /** Returns the highest id of a member. */
+    static long last(long memberId) {
+        return of(memberId, -1);
     }
 
     /** Returns an id of a member, with the lower bits of a random number. */

@@ -1,28 +1,38 @@
-package dev.rollcall.storage.auth;
+package dev.rollcall.agent.store.lease;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.User;
+import dev.rollcall.storage.apply.CountedKeys;
+import dev.rollcall.storage.auth.AuthState;
+import dev.rollcall.storage.auth.Principal;
 import dev.rollcall.storage.mvcc.KeyInterval;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Recognizes the users and key ranges that {@code auth grant-service} creates. */
-public final class ServiceRanges {
+/** Recognizes the records of instances, and the users and key ranges that {@code auth grant-service} creates. */
+public final class DiscoveryKeys implements CountedKeys {
+    private static final byte[] INSTANCES = "rollcall/instances/".getBytes(StandardCharsets.US_ASCII);
     private static final Pattern ROLE = Pattern.compile("(service|agents)-.*");
     private static final Pattern OWNED = Pattern.compile("rollcall/(instances|endpoints|critical|external|agents)/.+");
     private static final KeyInterval DISCOVERY = below("rollcall");
     private static final KeyInterval HISTORY = below("rollcall/history");
 
-    private ServiceRanges() {}
+    @Override
+    public boolean marks(byte[] key) {
+        return Arrays.equals(key, 0, Math.min(key.length, INSTANCES.length), INSTANCES, 0, INSTANCES.length);
+    }
 
     private static KeyInterval below(String path) {
         return KeyInterval.of(ByteString.copyFromUtf8(path + "/"), ByteString.copyFromUtf8(path + "0"));
     }
 
     /** The ranges that grow by a permission for a service: its own, and the history. None for other permissions. */
-    public static Stream<KeyInterval> of(Permission permission) {
+    @Override
+    public Stream<KeyInterval> measuredFor(Permission permission) {
         KeyInterval range = KeyInterval.of(permission.getKey(), permission.getRangeEnd());
         boolean owned = permission.getPermType() != Permission.Type.READ
                 && OWNED.matcher(permission.getKey().toStringUtf8()).matches()

@@ -1,4 +1,4 @@
-package dev.rollcall.storage.api.pacing;
+package dev.rollcall.registry.platform.pacing;
 
 /**
  * Ticks an {@link AdmissionQueue} while agents are in it, and tells the leader when they wait: for a slot, or behind the calls that

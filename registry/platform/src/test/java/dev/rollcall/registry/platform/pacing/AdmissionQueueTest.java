@@ -1,11 +1,11 @@
-package dev.rollcall.storage.api.pacing;
+package dev.rollcall.registry.platform.pacing;
 
-import static dev.rollcall.storage.api.pacing.AdmissionQueue.MAX_SLOTS;
+import static dev.rollcall.registry.platform.pacing.AdmissionQueue.MAX_SLOTS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.rollcall.storage.api.pacing.AdmissionQueue.Load;
+import dev.rollcall.registry.platform.pacing.AdmissionQueue.Load;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

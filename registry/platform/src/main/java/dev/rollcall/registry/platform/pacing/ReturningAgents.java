@@ -1,4 +1,4 @@
-package dev.rollcall.storage.api.pacing;
+package dev.rollcall.registry.platform.pacing;
 
 /**
  * The leader's rule for waiting: instances expire only one TTL after the voters last had agents waiting. While voters are that

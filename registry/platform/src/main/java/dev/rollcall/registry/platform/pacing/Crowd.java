@@ -1,4 +1,4 @@
-package dev.rollcall.storage.api.pacing;
+package dev.rollcall.registry.platform.pacing;
 
 /**
  * The number of agents of a cluster, with every time and limit that depends on it.
@@ -28,7 +28,7 @@ public record Crowd(long agents) {
         return new Crowd(Math.max(reported, agents * 3 / 4));
     }
 
-    /** Whether the store can bear optional work of each agent, such as a list of all records or a question about each deletion. */
+    /** Whether the voters bear it that all agents act at once. */
     public boolean isSmall() {
         return agents < MANY;
     }
@@ -89,6 +89,14 @@ public record Crowd(long agents) {
      */
     public long candidacyMs() {
         return isSmall() ? 0 : Math.min(300_000, 500 * agents);
+    }
+
+    /**
+     * Returns the time over which agents distribute a list of all records. Those grow with the agents too, so the store sends the same
+     * number of records in each second at any size.
+     */
+    public long registryListMs() {
+        return Math.min(3_600_000, agents * agents / 20);
     }
 
     /** Returns the limit of the wait of {@link ReturningAgents}. */
