@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Tells a record that its agent has deleted from one that has expired, so that it does not become a suspect. An agent deletes the record
  * of a failed instance when the store is full. The event looks like an expiry, but the lease still exists. Confined to its loop.
  *
- * <p>All agents ask the same questions, so each asks one at a time, and pauses after a real loss.
+ * <p>All agents ask the same questions, so each begins at a random time, asks one at a time, and pauses after a real loss.
  */
 final class DeliberateDeletions {
     private static final int MAX_WAITING = 1_000;
@@ -63,7 +63,7 @@ final class DeliberateDeletions {
         }
         if (!busy && !waiting.isEmpty()) {
             busy = true;
-            loop.run(this::askNext);
+            loop.after(loop.within(store.pacing().crowd().jitterMs()), this::askNext);
         }
     }
 
@@ -74,12 +74,11 @@ final class DeliberateDeletions {
 
     private void askNext() {
         waiting.removeIf(deletion -> !deletion.loss().equals(lossAt(deletion.event())));
-        // With thousands of agents, only a suspect is worth their questions.
+
         Deletion next = waiting.stream()
-                .filter(deletion ->
-                        deletion.loss().suspect || store.pacing().crowd().isSmall())
+                .filter(deletion -> deletion.loss().suspect)
                 .findFirst()
-                .orElse(null);
+                .orElse(waiting.peekFirst());
         if (next == null) {
             busy = false;
             return;

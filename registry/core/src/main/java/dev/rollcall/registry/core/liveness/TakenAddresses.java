@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * suspects, it lists and watches all records, and keeps none. Confined to the table's loop.
  */
 final class TakenAddresses implements KeyMirror.Listener, KeyMirror.Load {
-    /** A store cannot send the whole registry to each of many agents, so these skip the list and watch only this many changes. */
-    private static final int MAX_CHANGES_AMONG_MANY = 2_000;
+    /** A store cannot send all changes to each of many agents. After so many, the next list takes their place. */
+    private static final int MAX_CHANGES = 2_000;
     /** An agent that returns writes all its instances at one address within this time. */
     private static final long RETURN_MS = 1_000;
     /** Leases expire one after the other, and each new suspect needs a list. */
@@ -36,6 +36,7 @@ final class TakenAddresses implements KeyMirror.Listener, KeyMirror.Load {
     private long lossRevision;
     private long remainingChanges;
     private long listedNanos;
+    private long dueMs;
     private boolean listing;
 
     TakenAddresses(EventLoop loop, KeyValue store, Corrections corrections, Runnable onChange) {
@@ -53,28 +54,34 @@ final class TakenAddresses implements KeyMirror.Listener, KeyMirror.Load {
             return;
         }
         if (unlistedRevision == 0 && (newSuspects || mirror == null)) {
-            unlistedRevision = lists.revision();
+            planList();
         }
-        boolean rested = !listing && loop.nanoTime() - listedNanos > LIST_PAUSE_NANOS;
-        if (mirror == null || (unlistedRevision != 0 && rested)) {
-            restart();
+        boolean rested = mirror == null || (!listing && loop.nanoTime() - listedNanos > LIST_PAUSE_NANOS);
+        if (unlistedRevision != 0 && rested && loop.monotonicMs() >= dueMs) {
+            lossRevision = unlistedRevision;
+            close();
+            listing = true;
+            start(KeyMirror.ofRange(loop, store, InstanceRecord.INSTANCES, this, () -> this));
+        } else if (mirror == null) {
+            lossRevision = unlistedRevision;
+            start(KeyMirror.ofChanges(loop, store, InstanceRecord.INSTANCES, this, lossRevision));
         }
     }
 
-    private void restart() {
-        lossRevision = unlistedRevision;
-        close();
-        listing = store.pacing().crowd().isSmall();
-        listedNanos = loop.nanoTime();
-        remainingChanges = listing ? Long.MAX_VALUE : MAX_CHANGES_AMONG_MANY;
-        mirror = listing
-                ? KeyMirror.ofRange(loop, store, InstanceRecord.INSTANCES, this, () -> this)
-                : KeyMirror.ofChanges(loop, store, InstanceRecord.INSTANCES, this, lossRevision);
-        mirror.start();
+    private void planList() {
+        unlistedRevision = lists.revision();
+        dueMs = loop.monotonicMs() + loop.within(store.pacing().crowd().registryListMs());
+    }
+
+    private void start(KeyMirror next) {
+        remainingChanges = MAX_CHANGES;
+        mirror = next;
+        next.start();
     }
 
     void close() {
         unlistedRevision = 0;
+        listing = false;
         if (mirror != null) {
             mirror.close();
             mirror = null;
@@ -99,6 +106,9 @@ final class TakenAddresses implements KeyMirror.Listener, KeyMirror.Load {
         remainingChanges -= changes.size();
         if (remainingChanges < 0 && mirror != null) {
             mirror.close();
+            if (unlistedRevision == 0) {
+                planList();
+            }
         }
     }
 

@@ -368,9 +368,14 @@ public final class Sites {
                 table.close();
             }
         });
-        // Thousands of agents follow only the sites that their clients use.
-        if (local.store.pacing().crowd().isSmall() && !scope.always()) {
-            names.forEach(this::open);
+        if (!scope.always()) {
+            // A site that a client uses is opened at once.
+            long delayMs = loop.within(local.store.pacing().crowd().registryListMs());
+            if (delayMs == 0) {
+                names.forEach(this::open);
+            } else {
+                loop.after(delayMs, () -> names.forEach(this::open));
+            }
         }
     }
 

@@ -44,6 +44,11 @@ public interface EventLoop {
     /** Returns the source of jitter. */
     RandomGenerator random();
 
+    /** Returns a random delay below a limit, or 0 without one. */
+    default long within(long limitMs) {
+        return limitMs == 0 ? 0 : random().nextLong(limitMs);
+    }
+
     /** Returns the Vert.x instance that opens connections and starts processes. */
     Vertx vertx();
 
