@@ -367,6 +367,27 @@ class OnDemandTableTest {
         assertEquals(watches, store.openWatches());
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, 2", "300, 6", "1000, 52"})
+    void amongManyAgentsATakenAddressIsOnlyNoticedLater(int agents, int seconds) {
+        long lease = value(store.grant(10)).leaseId();
+        for (int i = 0; i < 3; i++) {
+            String record = Records.value(Records.instance("orders", "i" + i, "127.0.1." + i, Status.PASSING));
+            value(store.txn(
+                    List.of(), List.of(new KeyValue.Put(Records.key("orders", "i" + i), record, lease)), List.of()));
+        }
+        store.crowded(agents);
+        start(true, Set.of("orders"));
+        store.put(
+                Records.key("billing", "b"),
+                Records.value(Records.instance("billing", "b", "127.0.1.0", 8080, Status.PASSING, 10, "other")));
+
+        store.expire(lease);
+        clock.advance(ofSeconds(seconds));
+
+        assertEquals(List.of("i1", "i2"), ids("orders"));
+    }
+
     @Test
     void serviceThatFillsTheTableLeavesSmallOnesInMemory() {
         fill(0, 2);

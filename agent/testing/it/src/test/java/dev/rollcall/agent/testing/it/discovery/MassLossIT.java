@@ -21,11 +21,13 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,7 +100,7 @@ class MassLossIT {
     }
 
     @Test
-    void keepsRunningInstancesInAllLists() throws Exception {
+    void keepsRunningInstancesInAllLists(@TempDir Path directory) throws Exception {
         RollcallResolver resolver = RollcallResolver.create(
                 vertx,
                 RollcallOptions.of("127.0.0.1:" + gatewayMonitor.port()).withFirstListTimeout(Duration.ofMinutes(1)));
@@ -127,13 +129,25 @@ class MassLossIT {
                                 "orders: 3 of 3 instances lost their lease within 10 s; keeping them as suspect for up to 10m;"
                                         + " if they are really gone: rollcall services confirm orders"));
 
-        // A new agent finds the suspects in the history.
+        // A new agent finds the suspects in the history, before its first list.
         Await.until(
                 "the losses are recorded",
                 () -> gatewayMonitor.get(LIST + "/history").body().split("\"expired\"", -1).length > INSTANCES);
-        gatewayAgent.close();
-        gatewayAgent.start();
-        awaitEndpoints(INSTANCES);
+        for (boolean usedOnly : List.of(false, true)) {
+            gatewayAgent.close();
+            gatewayAgent =
+                    client(directory, "gateway-" + usedOnly, gatewayMonitor.port(), "--hold-used-only=" + usedOnly);
+            AtomicReference<String> first = new AtomicReference<>();
+            Await.until("the first list", () -> {
+                HttpResponse<String> response = gatewayMonitor.get(LIST);
+                first.set(response.body());
+                return response.statusCode() == 200;
+            });
+            assertEquals(
+                    INSTANCES,
+                    new JsonObject(first.get()).getJsonArray("endpoints").size(),
+                    first::get);
+        }
 
         services.get(0).stop(0);
         awaitEndpoints(INSTANCES - 1);
