@@ -239,6 +239,18 @@ class HeartbeatSimulatorTest {
     }
 
     @Test
+    void openConnectionShowsThatItIsStillTheSameProcess() {
+        connections.put("a", Promise.promise());
+        start("a");
+        List<String> lists = site.nodes.get(1).follow("web");
+        setPort(Outcome.REFUSED, "a");
+        events.run(5_000);
+        site.dead.clear();
+        events.run(15_000);
+        assertEquals(List.of("a"), lists);
+    }
+
+    @Test
     void firewallThatComesAndGoesRemovesNone() {
         List.of("a", "b", "c").forEach(id -> connections.put(id, Promise.promise()));
         start("a", "b", "c");

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The agent need not run beside them, and a firewall may reject it at any time. So a heartbeat outranks every probe, and a port that was
  * open and fails needs a second witness: the process's connection closes at that moment, its heartbeat is overdue, or the port opens again
- * without a word from it.
+ * while the process has no connection.
  */
 final class HeartbeatProcesses {
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatProcesses.class);
@@ -223,7 +223,7 @@ final class HeartbeatProcesses {
         }
 
         private boolean isReplaced() {
-            return reopened && !together;
+            return reopened && !together && connection == null;
         }
 
         /** Its heartbeats may go to another agent by now. */
