@@ -2,7 +2,7 @@ package dev.rollcall.agent.discovery.keyvalue;
 
 import dev.rollcall.agent.storeclient.AuthenticatedBackend;
 import dev.rollcall.agent.storeclient.EtcdClient;
-import dev.rollcall.agent.transport.agents.Admission;
+import dev.rollcall.agent.transport.agents.AdmitResponse;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.StreamSink;
@@ -73,7 +73,7 @@ public record VoterQueue(EtcdClient client, BooleanSupplier holdsStore, Supplier
 
         @Override
         public void send(byte[] message) {
-            Requests.parseResponse(Admission.parser(), message)
+            Requests.parseResponse(AdmitResponse.parser(), message)
                     .onComplete(
                             admission -> {
                                 if (admission.getGranted()) {

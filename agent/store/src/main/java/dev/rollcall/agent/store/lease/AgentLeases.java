@@ -1,5 +1,7 @@
 package dev.rollcall.agent.store.lease;
 
+import dev.rollcall.agent.store.port.DiscoveryKeys;
+import dev.rollcall.agent.store.port.OwnLeaseIds;
 import dev.rollcall.registry.platform.pacing.Crowd;
 import dev.rollcall.registry.platform.pacing.MissingAgents;
 import dev.rollcall.registry.platform.pacing.ReturningAgents;

@@ -1,9 +1,9 @@
 package dev.rollcall.agent.store.membership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rollcall.agent.store.lease.DiscoveryKeys;
 import dev.rollcall.agent.store.peer.ClusterInfo;
 import dev.rollcall.agent.store.peer.PeerPortHolder;
+import dev.rollcall.agent.store.port.DiscoveryKeys;
 import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.agent.store.port.MemberRemovedException;
 import dev.rollcall.agent.store.port.StartException;

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rollcall.agent.store.IdleMemberInfo;
 import dev.rollcall.agent.store.etcd.serving.MemberComponents;
 import dev.rollcall.agent.store.etcd.serving.StoreViews;
-import dev.rollcall.agent.store.lease.DiscoveryKeys;
+import dev.rollcall.agent.store.port.DiscoveryKeys;
 import dev.rollcall.agent.store.port.LeaderMover;
 import dev.rollcall.agent.store.port.LeaseClock;
 import dev.rollcall.agent.store.port.Proposer;

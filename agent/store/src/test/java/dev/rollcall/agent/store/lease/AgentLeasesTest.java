@@ -2,6 +2,8 @@ package dev.rollcall.agent.store.lease;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.rollcall.agent.store.port.DiscoveryKeys;
+import dev.rollcall.agent.store.port.OwnLeaseIds;
 import dev.rollcall.storage.lease.LeaseExpiry;
 import dev.rollcall.storage.lease.LeaseTable;
 import dev.rollcall.storage.lease.Lessor;

@@ -3,6 +3,7 @@ package dev.rollcall.agent.store.lease;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.rollcall.agent.store.peer.message.LeaseRenewalBatch;
+import dev.rollcall.agent.store.port.DiscoveryKeys;
 import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.storage.lease.LeaseExpiry;

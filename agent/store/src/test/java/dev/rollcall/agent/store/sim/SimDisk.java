@@ -2,7 +2,7 @@ package dev.rollcall.agent.store.sim;
 
 import dev.rollcall.agent.store.apply.ApplyLoop;
 import dev.rollcall.agent.store.consensus.RaftComponent;
-import dev.rollcall.agent.store.lease.DiscoveryKeys;
+import dev.rollcall.agent.store.port.DiscoveryKeys;
 import dev.rollcall.raft.core.LogWrite;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.driver.LogStore;

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.transport.agents.Admission;
+import dev.rollcall.agent.transport.agents.AdmitResponse;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.StreamSink;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ public final class AdmissionStream extends ServedStream {
 
     private void send(boolean granted) {
         if (!ended()) {
-            sink.send(Admission.newBuilder().setGranted(granted).build().toByteArray());
+            sink.send(AdmitResponse.newBuilder().setGranted(granted).build().toByteArray());
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.store.etcd.serving;
 
-import dev.rollcall.agent.store.lease.DiscoveryKeys;
+import dev.rollcall.agent.store.port.DiscoveryKeys;
 import dev.rollcall.agent.store.port.MemberInfo;
 import dev.rollcall.registry.platform.heap.HeapPool;
 import dev.rollcall.registry.platform.heap.HeapShares;

@@ -13,8 +13,8 @@ import dev.rollcall.agent.store.etcd.LimitsBuilder;
 import dev.rollcall.agent.store.etcd.MemberBackendFixture;
 import dev.rollcall.agent.store.etcd.TestSink;
 import dev.rollcall.agent.store.etcd.serving.EtcdLimits;
-import dev.rollcall.agent.transport.agents.Admission;
 import dev.rollcall.agent.transport.agents.AdmitRequest;
+import dev.rollcall.agent.transport.agents.AdmitResponse;
 import dev.rollcall.agent.transport.agents.DigestLeaseRequest;
 import dev.rollcall.agent.transport.agents.FollowRequest;
 import dev.rollcall.agent.transport.agents.FollowResponse;
@@ -91,7 +91,7 @@ class WatchStreamTest {
                     new CallContext(new Caller(Caller.Kind.CLIENT, "10.0.0.1:" + i, null, null), false, 0),
                     sinks.get(i)));
             local.send(streams.get(i), AdmitRequest.getDefaultInstance());
-            assertFalse(MemberBackendFixture.parse(sinks.get(i).next(), Admission.getDefaultInstance())
+            assertFalse(MemberBackendFixture.parse(sinks.get(i).next(), AdmitResponse.getDefaultInstance())
                     .getGranted());
         }
         TestSink last = sinks.get(AdmissionQueue.MAX_SLOTS);

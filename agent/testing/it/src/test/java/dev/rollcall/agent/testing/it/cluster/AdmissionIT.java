@@ -12,7 +12,7 @@ import dev.rollcall.agent.testing.it.AgentProcess;
 import dev.rollcall.agent.testing.it.LongTest;
 import dev.rollcall.agent.testing.it.TestCluster;
 import dev.rollcall.agent.testing.it.TestCommands;
-import dev.rollcall.agent.transport.agents.Admission;
+import dev.rollcall.agent.transport.agents.AdmitResponse;
 import dev.rollcall.agent.transport.call.Requests;
 import dev.rollcall.agent.transport.call.StreamSink;
 import dev.rollcall.client.fixture.Await;
@@ -147,7 +147,7 @@ class AdmissionIT {
             other.askForAdmission(new StreamSink() {
                 @Override
                 public void send(byte[] message) {
-                    if (Requests.parse(Admission.parser(), message).getGranted()) {
+                    if (Requests.parse(AdmitResponse.parser(), message).getGranted()) {
                         admitted.complete();
                     }
                 }

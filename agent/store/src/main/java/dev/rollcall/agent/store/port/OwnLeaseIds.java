@@ -1,4 +1,4 @@
-package dev.rollcall.agent.store.lease;
+package dev.rollcall.agent.store.port;
 
 /**
  * The ids of the leases that the agent of a member requests for itself. No other member has a connection to their holder, so their upper
@@ -10,12 +10,12 @@ public final class OwnLeaseIds {
     private OwnLeaseIds() {}
 
     /** Returns the lowest id of a member. */
-    static long first(long memberId) {
+    public static long first(long memberId) {
         return (memberId << RANDOM_BITS) & Long.MAX_VALUE;
     }
 
     /** Returns the highest id of a member. */
-    static long last(long memberId) {
+    public static long last(long memberId) {
         return of(memberId, -1);
     }
 

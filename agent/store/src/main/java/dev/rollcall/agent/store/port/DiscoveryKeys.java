@@ -1,4 +1,4 @@
-package dev.rollcall.agent.store.lease;
+package dev.rollcall.agent.store.port;
 
 import com.google.protobuf.ByteString;
 import dev.rollcall.storage.api.Permission;
