@@ -19,6 +19,9 @@ final class OtherSite implements AutoCloseable {
     /** Lies below the ports that other tests get. */
     static final int PORT = 9_379;
 
+    /** The port also stands for a failing instance that still serves. One that drops its connections at once has no process. */
+    private static final long HOLD_MS = 3_000;
+
     /** Does not run until a test starts it. */
     final AgentProcess voter;
 
@@ -43,7 +46,7 @@ final class OtherSite implements AutoCloseable {
                     inbound.pipeTo(outbound);
                     outbound.pipeTo(inbound);
                 })
-                .onFailure(cause -> inbound.close());
+                .onFailure(cause -> vertx.setTimer(HOLD_MS, id -> inbound.close()));
     }
 
     void start() {
