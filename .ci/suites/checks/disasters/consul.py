@@ -1,4 +1,4 @@
-"""Consul's agents in the same layout. Checks have Rollcall's interval and timeout, and a prepared query fails over."""
+"""Consul's agents in the same layout. Checks run every 2 s with a timeout of 1 s, and a prepared query fails over."""
 
 import json
 import signal

@@ -246,12 +246,13 @@ EDGES = [
 
 
 def pause_repeatedly(stage: Stage) -> None:
+    """The gaps differ, because a check falls into step with regular pauses."""
     host = stage.network.hosts[A.name]
-    for _ in range(8):
+    for pause in range(8):
         host.freeze("instance")
         time.sleep(2)
         host.thaw("instance")
-        time.sleep(2.7)
+        time.sleep(2.1 + pause / 4)
 
 
 def abandon_handover(stage: Stage) -> None:
