@@ -254,8 +254,11 @@ class ServiceAccountIT {
             voter.start();
         }
         voters.forEach(Pod::awaitReady);
-        assertEquals(
-                voters.size(), voters.get(0).rollcall(0, "members").split(" voter ", -1).length - 1, "ready pods vote");
+        String members = voters.get(0).rollcall(0, "members");
+        long voting = members.lines()
+                .filter(row -> row.matches("\\S+ +\\S+ +voter .*"))
+                .count();
+        assertEquals(voters.size(), voting, () -> "ready pods vote: " + members);
     }
 
     private Pod installOneVoter(String... options) throws Exception {
