@@ -11,6 +11,7 @@ import dev.rollcall.agent.testing.it.Callers;
 import dev.rollcall.agent.testing.it.Callers.Who;
 import dev.rollcall.agent.testing.it.FoundedCluster;
 import dev.rollcall.agent.testing.it.NativeOnly;
+import dev.rollcall.agent.transport.agents.FollowRequest;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.storage.api.AuditRequest;
@@ -99,7 +100,12 @@ class EveryMethodIT {
     @Test
     void otherGrpcMethodsRespond() throws Exception {
         for (EtcdMethod method : EtcdMethod.values()) {
-            if (method.service().startsWith("rollcallpb.") && !method.service().equals(TRUST)) {
+            if (method == EtcdMethod.FOLLOW) {
+                FollowRequest.Builder ofLease = FollowRequest.newBuilder().setLease(1);
+                ofLease.getWatchBuilder().getCreateRequestBuilder();
+                assertResponds("^OK ", method.path().substring(1), ofLease.build());
+            } else if (method.service().startsWith("rollcallpb.")
+                    && !method.service().equals(TRUST)) {
                 assertResponds(
                         "^(OK|INVALID_ARGUMENT|FAILED_PRECONDITION|NOT_FOUND) ",
                         method.path().substring(1),
