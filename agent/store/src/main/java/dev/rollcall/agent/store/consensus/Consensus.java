@@ -9,6 +9,7 @@ import dev.rollcall.raft.core.Membership;
 import dev.rollcall.raft.core.Message;
 import dev.rollcall.raft.core.ProposeResult;
 import dev.rollcall.raft.core.RaftStatus;
+import dev.rollcall.raft.core.Role;
 import dev.rollcall.raft.core.SnapshotMeta;
 import dev.rollcall.raft.core.SoftState;
 import dev.rollcall.raft.driver.RaftDriver;
@@ -246,7 +247,7 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     public void tick() {
         driver().tick();
         ticks = (ticks + 1) % TICKS_PER_TIMER;
-        required(parts).applier.tick(ticks == 0);
+        required(parts).applier.tick(ticks == 0 && status().softState().role() == Role.LEADER);
         if (ticks == 0) {
             long now = runtime.nanoTime();
             components.forEach(component -> component.onTimer(now));

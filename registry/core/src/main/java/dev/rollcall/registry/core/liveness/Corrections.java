@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -133,7 +132,7 @@ public final class Corrections implements RecordListener {
         long size = instance.heapBytes();
         long limit = size > StoredLists.LARGE_BYTES ? stored.maxBytes() / 4 : stored.maxBytes();
         boolean fits =
-                giveWay(instance.service(), size, () -> size <= stored.spareBytes() && keptBytes() + size <= limit);
+                protection.giveWay(instance.service(), size, () -> keptBytes() + size <= Math.min(limit, roomBytes()));
         if (!fits && keptBytes() > 0) {
             LOG.warn(
                     "{}/{} is removed without protection: lost instances take {} bytes, and have no more room",
@@ -144,6 +143,16 @@ public final class Corrections implements RecordListener {
         return fits;
     }
 
+    /** Lost instances get the memory that the records leave free, and an eighth of the table in any case. */
+    private long roomBytes() {
+        return Math.max(stored.maxBytes() / 8, stored.spareBytes());
+    }
+
+    @Override
+    public void loading() {
+        protection.shrinkTo(roomBytes());
+    }
+
     @Override
     public void lossConfirmed(String service) {
         protection.confirmed(service);
@@ -151,6 +160,7 @@ public final class Corrections implements RecordListener {
 
     @Override
     public void updated(List<Change> events) {
+        protection.shrinkTo(roomBytes());
         undecided.forEach(service -> decide(service, clockMs.getAsLong()));
         undecided.clear();
         onEvents.accept(events);
@@ -164,18 +174,8 @@ public final class Corrections implements RecordListener {
         protection.decide(service, (int) endpoints, lostMs);
     }
 
-    @Override
-    public boolean keeps(String service) {
-        return protection.hasLosses(service);
-    }
-
-    @Override
+    /** Returns the memory of the lost instances. */
     public long keptBytes() {
         return protection.bytes();
-    }
-
-    @Override
-    public boolean giveWay(String service, long serviceBytes, BooleanSupplier isEnough) {
-        return protection.giveWay(service, serviceBytes, isEnough);
     }
 }

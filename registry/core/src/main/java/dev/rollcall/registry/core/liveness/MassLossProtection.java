@@ -90,10 +90,6 @@ public final class MassLossProtection {
         return maxLosses > 0;
     }
 
-    boolean hasLosses(String service) {
-        return services.containsKey(service);
-    }
-
     /** Whether there are neither suspects nor recent losses, so that no time has to be watched. */
     public boolean isIdle() {
         return services.isEmpty();
@@ -123,6 +119,14 @@ public final class MassLossProtection {
             remove(larger.byId.values().iterator().next(), false);
         }
         return true;
+    }
+
+    /** Removes losses until they take at most this much memory, those of the largest service first. */
+    void shrinkTo(long limitBytes) {
+        while (!giveWay("", 0, () -> bytes() <= limitBytes)) {
+            ServiceLosses any = services.values().iterator().next();
+            remove(any.byId.values().iterator().next(), false);
+        }
     }
 
     /** Returns the suspects of a service. */

@@ -90,7 +90,7 @@ public final class EndpointTable implements Lookup {
         this.all = new AllServices(this);
         this.barrier = new ReadBarrier(this);
         this.review = new TableReview(this, protection, prober, probeIntervalMs);
-        this.scope = new TableScope(new Following(loop, store, lists, readers), null);
+        this.scope = new TableScope(new Following(loop, store, lists, readers), OnDemand.NEVER);
         this.omissions = new OmissionWatch(loop, lists, () -> scope.relist());
         this.keeper = new SuspectKeeper(loop, store, model.corrections, this::suspectsChanged, review::runSoon);
         this.suspects = new Suspects(this, keeper);

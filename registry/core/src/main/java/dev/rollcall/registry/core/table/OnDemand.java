@@ -19,6 +19,9 @@ public record OnDemand(
         boolean always,
         Set<String> pinned,
         @Nullable Path savedNames) implements HoldOptions {
+    /** The table always holds all services. */
+    static final OnDemand NEVER = new OnDemand(() -> false, false, Set.of(), null);
+
     public OnDemand {
         pinned = Set.copyOf(pinned);
     }

@@ -228,7 +228,7 @@ final class TableModel implements ListListener {
     }
 
     private void publish() {
-        usage = lists.usage();
+        usage = lists.usage().plus(corrections.keptBytes());
         snapshot = new TableSnapshot(
                 views, lists.revision(), lists.omissions(), service -> lookups.put(service, clockMs.getAsLong()));
     }

@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The {@link Pacing} of the store decides when a list or a resumption begins.
  */
 public final class KeyMirror {
+    /** Time between two probes while other calls confirm the content. They do not show that its watch delivers. */
+    public static final long MAX_UNPROBED_MS = 30_000;
+
     static final long FIRST_BACKOFF_MS = 50;
     static final long MAX_BACKOFF_MS = 3_000;
 
@@ -169,6 +172,8 @@ public final class KeyMirror {
     private long progressNanos;
 
     private long auditNanos;
+    /** When a probe last confirmed the open watch; null before the first one. */
+    private @Nullable Long probedNanos;
     /**
      * Whether a mirror {@link #ofPart} lists again when its watch has caught up. Two histories of a quiet range may differ only
      * in which keys were deleted, which nothing but the id of the store or a list shows.
@@ -355,9 +360,9 @@ public final class KeyMirror {
         watch(true);
     }
 
-    /** Searches for missed changes in a mirror {@link #ofPart}. Returns false if it has no watch, or is searching already. */
+    /** Searches for missed changes in a mirror {@link #ofPart}. Returns false if it has no watch, is searching already, or is of another kind. */
     public boolean audit() {
-        if (state != State.WATCHING) {
+        if (mode != Mode.PART || state != State.WATCHING) {
             return false;
         }
         state = State.AUDITING;
@@ -365,11 +370,12 @@ public final class KeyMirror {
         return true;
     }
 
-    /** The store has responded to a request of this time, on the connection that has the watch of this mirror {@link #ofPart}. */
+    /** The store has responded to a request of this time, on the connection that has the watch of this mirror. That replaces a probe. */
     public void extend(long askedNanos) {
+        boolean caughtUp = mode == Mode.PART || (probedNanos != null && awaited == null);
         if (TimeUnit.NANOSECONDS.toMillis(askedNanos - currentNanos) > PROBE_INTERVAL_MS + RECHECK_MS) {
             audit();
-        } else if (state == State.WATCHING && askedNanos - currentNanos > 0) {
+        } else if (state == State.WATCHING && caughtUp && askedNanos - currentNanos > 0) {
             currentNanos = askedNanos;
         }
     }
@@ -572,6 +578,7 @@ public final class KeyMirror {
         openedNanos = loop.nanoTime();
         progressNanos = openedNanos;
         auditNanos = openedNanos;
+        probedNanos = null;
         if (mode == Mode.RANGE) {
             scheduleProbe(currentNanos);
         } else if (state == State.AUDITING) {
@@ -644,7 +651,16 @@ public final class KeyMirror {
     }
 
     private void scheduleProbe(long confirmedNanos) {
-        schedule(Math.max(1, PROBE_INTERVAL_MS - elapsedMs(confirmedNanos)), this::probe);
+        schedule(Math.max(1, PROBE_INTERVAL_MS - elapsedMs(confirmedNanos)), () -> {
+            if (probedNanos != null
+                    && elapsedMs(probedNanos) < MAX_UNPROBED_MS
+                    && ageMs() < PROBE_INTERVAL_MS
+                    && currentNanos != confirmedNanos) {
+                scheduleProbe(currentNanos);
+            } else {
+                probe();
+            }
+        });
     }
 
     /**
@@ -672,6 +688,7 @@ public final class KeyMirror {
                     auditedRevision = revision == reached ? sample.revision() : 0;
                 }
                 progressNanos = loop.nanoTime();
+                probedNanos = askedNanos;
                 if (state == State.AUDITING) {
                     state = State.WATCHING;
                     storeId = sample.storeId();

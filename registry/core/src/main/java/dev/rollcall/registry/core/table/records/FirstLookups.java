@@ -115,7 +115,7 @@ final class FirstLookups {
     }
 
     private void next() {
-        while (lists < MAX_LISTS && !readingNames && !waiting.isEmpty()) {
+        while (held.isOpen() && lists < MAX_LISTS && !readingNames && !waiting.isEmpty()) {
             if (missesUntilMs > loop.monotonicMs() + MAX_MISSES * 1_000L && !watch().hasNames()) {
                 readNames();
                 return;
@@ -133,7 +133,17 @@ final class FirstLookups {
     }
 
     private Future<Void> follow(Waiting lookup) {
-        return held.follow(lookup.service(), false).onComplete(lookup.known()::tryComplete, lookup.known()::tryFail);
+        return held.follow(lookup.service()).onComplete(none -> ended(lookup), lookup.known()::tryFail);
+    }
+
+    /** A lookup begins again if the set of services was replaced before its list arrived. */
+    private void ended(Waiting lookup) {
+        if (table.lists().holds(lookup.service())) {
+            lookup.known().tryComplete();
+        } else if (!lookup.known().future().isComplete()) {
+            waiting.add(lookup);
+            loop.run(this::next);
+        }
     }
 
     private void listed(String service) {

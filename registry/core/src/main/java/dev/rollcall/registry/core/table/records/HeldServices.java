@@ -1,6 +1,8 @@
 package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.registry.core.store.KeyValue.Change;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
+import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -11,12 +13,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single services of a table, each with a {@link TableFeed}. It drops those that are not used, and probes the store once
- * for all. The feed of the directory shows the state of the store while no other is held. The table is as current as its oldest service. Confined to its loop, except as a {@link ListAge}.
+ * The set of services that a table holds, each with a {@link TableFeed}. The set may be {@link StoredLists#ALL}, which needs one feed.
+ * Any other set includes the directory, whose feed shows the state of the store while no service is held. It drops the services that
+ * are not used, and probes the store once for all. The table is as current as its oldest feed. Confined to its loop, except as a
+ * {@link ListAge}.
  */
 final class HeldServices implements ListAge {
     /** Limit of the services; pinned ones and those with subscribers are held beyond it. */
@@ -33,8 +36,7 @@ final class HeldServices implements ListAge {
     private final EventLoop loop;
     private final StoredLists lists;
     private final ServiceUses uses;
-    private final Predicate<String> isNeeded;
-    private final Runnable namesChanged;
+    private final Owner owner;
     /** The next one to be audited comes first. */
     private final Map<String, Held> services = new LinkedHashMap<>();
 
@@ -43,68 +45,104 @@ final class HeldServices implements ListAge {
     private long timer = -1;
     private long auditNanos;
     private boolean refreshing;
-    private boolean wasOutdated;
+    /** Whether readers may have a list that is marked as outdated. */
+    private boolean sentOutdated;
+
     private boolean announced;
     private long generation;
-    private boolean closed;
 
-    /** @param isNeeded whether a service is held without lookups */
-    HeldServices(
-            Following table, ListAge earlier, ServiceUses uses, Predicate<String> isNeeded, Runnable namesChanged) {
+    /** Decides which services are held. */
+    interface Owner {
+        /** Whether a service is held without lookups. */
+        boolean isNeeded(String service);
+
+        void namesChanged();
+
+        /** Called every few seconds. */
+        void review();
+
+        /**
+         * The set of all services has left out a record.
+         *
+         * @param full false if there was no room only beside the earlier content, or for a large record
+         */
+        void tooLarge(boolean full);
+    }
+
+    HeldServices(Following table, ServiceUses uses, Owner owner) {
         this.table = table;
         this.loop = table.loop();
         this.lists = table.lists();
         this.uses = uses;
-        this.isNeeded = isNeeded;
-        this.namesChanged = namesChanged;
-        this.generation = lists.generation();
-        this.age = new Fixed(earlier.isConfirmed(), earlier.currentNanos(), earlier.failure());
+        this.owner = owner;
+        this.age = new Fixed(false, loop.nanoTime(), null);
     }
 
-    /** Follows these services until they are unused, also if the store has no quorum. */
-    void start(Set<String> names) {
-        follow(StoredLists.DIRECTORY, true);
-        names.forEach(name -> follow(name, true));
+    /** Replaces the set, and follows the new one also if the store has no quorum. */
+    void hold(Set<String> names) {
+        List<Held> before = stop();
+        generation = lists.generation();
+        announced = false;
+        if (!names.contains(StoredLists.ALL)) {
+            lists.keepOnly(names);
+            add(StoredLists.DIRECTORY, true);
+        }
+        names.forEach(name -> add(name, true));
         auditNanos = loop.nanoTime();
         table.store().onConfirmed(this::confirmed);
         // Agents that start together probe at different times.
         timer = loop.after(1 + loop.random().nextLong(PROBE_INTERVAL_MS), this::tick);
+        before.forEach(held -> held.loaded.tryComplete());
     }
 
-    /**
-     * Completes when a service is in memory.
-     *
-     * @param lasting whether to try until the store responds. Otherwise the first failure ends it
-     */
-    Future<Void> follow(String name, boolean lasting) {
-        Held held = services.get(name);
-        if (held == null) {
-            uses.advance(loop.monotonicMs());
-            uses.touch(name);
-            held = new Held(name, lasting);
-            services.put(name, held);
-            held.feed.start(lasting);
-        }
+    /** Sets the age of a content that no feed has delivered. The next feeds inherit it. */
+    void setAge(ListAge ofContent) {
+        age = ofContent;
+    }
+
+    /** Whether it has a set: from the first {@link #hold} until {@link #close}. */
+    boolean isOpen() {
+        return !services.isEmpty();
+    }
+
+    /** Adds a service until it is unused or its first list fails. Completes when it is in memory, or the set is replaced. */
+    Future<Void> follow(String name) {
+        Held covering = covering(name);
+        Held held = covering == null ? add(name, false) : covering;
         Throwable failure = held.feed.failure();
         return failure == null || lists.holds(name)
                 ? held.loaded.future()
                 : Future.failedFuture(new NotLoadedException("the service " + name, failure));
     }
 
+    /** @param lasting whether to try until the store responds. Otherwise the first failure ends it */
+    private Held add(String name, boolean lasting) {
+        uses.advance(loop.monotonicMs());
+        uses.touch(name);
+        Held held = new Held(name, lasting);
+        services.put(name, held);
+        held.feed.start(lasting);
+        return held;
+    }
+
+    private @Nullable Held covering(String name) {
+        return services.getOrDefault(name, services.get(StoredLists.ALL));
+    }
+
     boolean follows(String name) {
-        return services.containsKey(name);
+        return covering(name) != null;
     }
 
     /** Whether a lookup of a service will show a change at this revision. */
     boolean hasReached(String name, long revision) {
-        Held held = services.get(name);
-        return held == null || held.feed.revision() >= revision;
+        Held held = covering(name);
+        return held == null ? isOpen() || revision == 0 : held.feed.revision() >= revision;
     }
 
     /** Returns the services that are worth holding after a restart. */
     Set<String> names() {
         Set<String> names = new HashSet<>(services.keySet());
-        names.removeIf(name -> name.equals(StoredLists.DIRECTORY) || (isEmpty(name) && !isNeeded.test(name)));
+        names.removeIf(name -> !DnsLabel.isLegal(name) || (isEmpty(name) && !owner.isNeeded(name)));
         return names;
     }
 
@@ -112,20 +150,25 @@ final class HeldServices implements ListAge {
         return lists.holds(name) && !table.readers().exists(name);
     }
 
-    /** Lists the services again of which records were left out. */
+    /** Lists the services again of which records may have been left out. */
     void relistIncomplete() {
         services.values().stream()
-                .filter(held -> lists.omissions().concern(held.name))
+                .filter(held ->
+                        held.name.equals(StoredLists.ALL) || lists.omissions().concern(held.name))
                 .forEach(held -> held.feed.relist());
     }
 
     /** Stops following. The table keeps the services. */
     void close() {
-        closed = true;
+        stop().forEach(held -> held.close("the table is closed"));
+    }
+
+    private List<Held> stop() {
         loop.cancel(timer);
-        List<Held> all = List.copyOf(services.values());
+        List<Held> stopped = List.copyOf(services.values());
         services.clear();
-        all.forEach(held -> held.close("the table is closed"));
+        stopped.forEach(held -> held.feed.close());
+        return stopped;
     }
 
     @Override
@@ -149,7 +192,7 @@ final class HeldServices implements ListAge {
         uses.advance(nowMs);
         // A service that is dropped during an outage could not be loaded again.
         boolean outdated = freshness(loop.nanoTime()) != Freshness.CURRENT;
-        wasOutdated |= outdated;
+        sentOutdated |= freshness(loop.nanoTime()).isAtBest(Freshness.OLD);
         for (Held held : List.copyOf(services.values())) {
             if (outdated || !held.isDroppable()) {
                 uses.touch(held.name);
@@ -160,9 +203,14 @@ final class HeldServices implements ListAge {
         long sinceAuditMs = (loop.nanoTime() - auditNanos) / 1_000_000;
         if (outdated
                 || ageMs(loop.nanoTime()) > CONFIRMED_MS
-                || sinceAuditMs >= table.store().pacing().crowd().routineMs()) {
+                || sinceAuditMs
+                        >= Math.max(
+                                KeyMirror.MAX_UNPROBED_MS,
+                                table.store().pacing().crowd().routineMs())) {
             audit(outdated);
         }
+        uses.forgetBefore(nowMs - UNUSED_MS);
+        owner.review();
     }
 
     /** The renewals of leases show that the voter is current, and so replace most probes of many agents. */
@@ -193,7 +241,7 @@ final class HeldServices implements ListAge {
         uses.forget(held.name);
         lists.drop(held.name);
         held.close(reason);
-        namesChanged.run();
+        owner.namesChanged();
         refreshSoon();
     }
 
@@ -222,42 +270,51 @@ final class HeldServices implements ListAge {
         }
     }
 
-    private void refreshSoon() {
+    /** Many feeds often report together, so one pass serves them all. Returns whether it has notified all readers already. */
+    private boolean refreshSoon() {
+        if (services.size() == 1) {
+            return refresh();
+        }
         if (!refreshing) {
             refreshing = true;
-            loop.run(this::refresh);
+            loop.run(() -> {
+                refreshing = false;
+                refresh();
+            });
         }
+        return false;
     }
 
-    private void refresh() {
-        refreshing = false;
-        if (closed) {
-            return;
+    private boolean refresh() {
+        if (!isOpen()) {
+            return false;
         }
         boolean confirmed = true;
-        boolean loaded = lists.holds(StoredLists.DIRECTORY);
+        boolean loaded = true;
         boolean awaitsStaleList = false;
         long oldestNanos = loop.nanoTime();
         Throwable failure = null;
         for (Held held : services.values()) {
-            if (!held.name.equals(StoredLists.DIRECTORY) && !lists.holds(held.name)) {
-                loaded &= !held.lasting || held.feed.failure() != null;
-                awaitsStaleList |= held.lasting && !held.feed.hasTriedStaleList();
-            } else {
+            if (held.hasDirectory() || lists.holds(held.name)) {
+                loaded &= lists.holds(held.name);
                 confirmed &= held.feed.isConfirmed();
                 oldestNanos += Math.min(0, held.feed.currentNanos() - oldestNanos);
                 failure = failure == null ? held.feed.failure() : failure;
+            } else {
+                loaded &= !held.lasting || held.feed.failure() != null;
+                awaitsStaleList |= held.lasting && !held.feed.hasTriedStaleList();
             }
         }
         age = new Fixed(confirmed, oldestNanos, failure);
         boolean outdated = freshness(loop.nanoTime()) != Freshness.CURRENT;
-        boolean back = wasOutdated && !outdated;
-        wasOutdated = outdated;
         // Without a quorum each feed fails first, and then gets the list of one member.
-        if (loaded && (confirmed || !awaitsStaleList) && (back || !announced)) {
+        boolean notifies = loaded && (confirmed || !awaitsStaleList) && (!announced || (sentOutdated && !outdated));
+        if (notifies) {
             announced = true;
+            sentOutdated = outdated;
             table.readers().loaded();
         }
+        return notifies;
     }
 
     private final class Held implements TableFeed.Sink {
@@ -270,38 +327,60 @@ final class HeldServices implements ListAge {
         Held(String name, boolean lasting) {
             this.name = name;
             this.lasting = lasting;
-            boolean known = name.equals(StoredLists.DIRECTORY) || lists.holds(name);
+            boolean known = hasDirectory() || lists.holds(name);
             ListAge earlier = known ? age : new Fixed(false, loop.nanoTime(), null);
             this.feed = new TableFeed(table, name, earlier, this);
         }
 
+        /** Each set has one such feed. */
+        boolean hasDirectory() {
+            return name.equals(StoredLists.DIRECTORY) || name.equals(StoredLists.ALL);
+        }
+
         boolean isDroppable() {
-            return !name.equals(StoredLists.DIRECTORY) && !isNeeded.test(name);
+            return !hasDirectory() && !owner.isNeeded(name);
         }
 
         @Override
-        public void replaced(Set<String> changed, boolean notifyAll) {
+        public void replaced(Set<String> changed) {
             if (generation != lists.generation()) {
                 generation = lists.generation();
                 services.values().stream().filter(other -> other != this).forEach(other -> other.feed.start(false));
             }
-            namesChanged.run();
-            refreshSoon();
-            updated(changed, true);
+            owner.namesChanged();
+            boolean notified = refreshSoon();
+            updated(notified ? Set.of() : changed, !notified);
             loaded.tryComplete();
         }
 
         @Override
         public void changed(long revision, List<Change> changes) {
-            updated(lists.apply(revision, changes), false);
+            Set<String> changed = lists.apply(revision, changes);
+            if (name.equals(StoredLists.ALL) && !lists.omissions().isEmpty()) {
+                owner.tooLarge(true);
+            }
+            updated(changed, false);
+        }
+
+        @Override
+        public void overflowed(ListLoad load) {
+            if (name.equals(StoredLists.ALL)) {
+                owner.tooLarge(load.isFull());
+            }
+        }
+
+        @Override
+        public void watching() {
+            refreshSoon();
         }
 
         private void updated(Set<String> changed, boolean reset) {
             if (empty == table.readers().exists(name)) {
                 empty = !empty;
-                namesChanged.run();
+                owner.namesChanged();
             }
             makeRoom(this);
+            sentOutdated |= freshness(loop.nanoTime()) != Freshness.CURRENT;
             table.readers().changed(changed, reset);
         }
 

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * {@link StoredLists#replace}. Confined to the thread of that content.
  */
 public final class ListLoad {
-    /** Null for all. */
-    final @Nullable String service;
+    /** A name, or {@link StoredLists#ALL}. */
+    final String service;
     /** Whether it is read from one member, without a quorum. */
     final boolean stale;
     /** A list has a lower revision only if the store was restored. */
@@ -50,7 +50,7 @@ public final class ListLoad {
     private long changedBytes;
     private volatile boolean cancelled;
 
-    ListLoad(StoredLists content, @Nullable String service, boolean stale) {
+    ListLoad(StoredLists content, String service, boolean stale) {
         this.content = content;
         this.service = service;
         this.stale = stale;
@@ -72,13 +72,18 @@ public final class ListLoad {
 
     private void changed(long bytes) {
         changedBytes += bytes;
-        content.loadingBytes += service == null ? 0 : bytes;
+        content.loading(bytes);
+    }
+
+    /** Its instances no longer need memory beside the content. */
+    void release() {
+        changed(-changedBytes);
     }
 
     /** Releases the memory of a list that will not replace the content. Its further records are ignored. */
     void cancel() {
         cancelled = true;
-        changed(-changedBytes);
+        release();
         space = new TableSpace();
         listed.clear();
         lastWrites.clear();
@@ -97,18 +102,29 @@ public final class ListLoad {
         if (name == null) {
             directory = directory.with(pair.key(), pair.value());
         }
-        if (cancelled || (service != null && (name == null || !name.service().equals(service)))) {
+        if (cancelled
+                || (!service.equals(StoredLists.ALL)
+                        && (name == null || !name.service().equals(service)))) {
             return;
         }
         if (name == null) {
             String other = pair.key().substring(InstanceRecord.INSTANCES.length());
-            if (content.knows(other) && pair.modRevision() > content.revision()) {
-                confirmed.add(other);
+            if (pair.modRevision() > content.revision()) {
+                confirmLoss(other);
             }
         } else if (ServiceRules.serviceOf(pair.key()) != null) {
             rules.put(name.service(), content.reader().decodeRules(name.service(), pair));
         } else if (add(content.reader().decode(pair), pair) || content.knows(name.service())) {
             lastWrites.merge(name.service(), pair.modRevision(), Math::max);
+        }
+    }
+
+    /** Only services with records have to wait for the end of the list, which may remove those. */
+    private void confirmLoss(String name) {
+        if (content.knows(name)) {
+            confirmed.add(name);
+        } else {
+            content.lossConfirmed(name);
         }
     }
 
@@ -139,9 +155,8 @@ public final class ListLoad {
 
     /** In a long list, large services leave the last eighth of the spare memory to the others. */
     private boolean fitsBesideContent(String name, long size) {
-        long needed = size + (service == null ? changedBytes : content.loadingBytes);
-        content.reclaim(name, needed);
-        long spare = content.spareBytes();
+        long needed = size + changedBytes;
+        long spare = content.spareBytes() + changedBytes;
         boolean takesReserve = needed > spare - spare / 8 && changedBytes > spare / 8;
         return needed <= spare
                 && (!takesReserve || (space.shares().of(name) <= content.maxBytes() / 8 && !space.isLargest(name)));

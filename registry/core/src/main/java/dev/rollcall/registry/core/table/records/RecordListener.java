@@ -3,9 +3,8 @@ package dev.rollcall.registry.core.table.records;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.model.ServiceInstance;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 
-/** Follows single records while {@link StoredLists} changes. It may keep removed instances, in memory that it shares with the records. */
+/** Follows single records while {@link StoredLists} changes.  */
 public interface RecordListener {
     /** @param canExpire whether its deletion may be the end of a lease that was not renewed */
     void written(ServiceInstance instance, boolean canExpire);
@@ -32,12 +31,6 @@ public interface RecordListener {
      */
     void updated(List<Change> events);
 
-    /** Whether it keeps removed instances of a service. */
-    boolean keeps(String service);
-
-    /** Returns the memory of the removed instances that it keeps. */
-    long keptBytes();
-
-    /** Drops kept instances of services that are larger than this one would be, until there is enough room. */
-    boolean giveWay(String service, long serviceBytes, BooleanSupplier isEnough);
+    /** A list that is being read has grown, so that there are fewer {@link StoredLists#spareBytes}. */
+    void loading();
 }

@@ -25,15 +25,18 @@ import org.slf4j.LoggerFactory;
  * The instances and rules of a table as the store has them, built from lists and changes of {@code rollcall/instances/}. Confined to one
  * thread, unless a method says otherwise.
  *
- * <p>Stored instances take at most {@link #maxBytes}. Together with those that the {@link RecordListener} keeps, and with the changed
- * instances of a list that is being loaded, they take at most a quarter more.
+ * <p>Stored instances take at most {@link #maxBytes}. Together with the changed instances of the lists that are being read, they
+ * take at most a quarter more.
  *
- * <p>After {@link #keepOnly} it holds single services, each with its own list and watch. Their changes arrive in any order, so {@link
- * #revision} is the highest of them.
+ * <p>It holds the services that its lists cover, and the list of {@link #ALL} covers every service. The changes of different lists
+ * arrive in any order, so {@link #revision} is the highest of them.
  */
 public final class StoredLists {
     /** No service has this name. Among single services, its list brings the {@link SiteDirectory}. */
     public static final String DIRECTORY = "";
+
+    /** In a set of names, it stands for every service and for the {@link #DIRECTORY}. */
+    public static final String ALL = "*";
 
     /** An instance of this size is large: it gives way to ordinary ones. */
     public static final int LARGE_BYTES = TableSpace.LARGE_BYTES;
@@ -52,8 +55,8 @@ public final class StoredLists {
     private long revision;
     private long generation;
 
-    /** Changed instances in the lists of single services that are being read. */
-    long loadingBytes;
+    /** Changed instances in the lists that are being read. */
+    private long loadingBytes;
 
     @SuppressWarnings("NullAway.Init") // see connect
     private RecordListener records;
@@ -64,12 +67,16 @@ public final class StoredLists {
     /**
      * The memory of a table at one time.
      *
-     * @param bytes that of the stored instances, and of those that the listener keeps
+     * @param bytes that of the stored instances
      * @param ordinaryBytes that of the stored instances without the large ones, which they can displace
      * @param givingWay the service that gives way to others; null unless the table is nearly full
      */
     public record Usage(
-            long bytes, long ordinaryBytes, int ordinaryInstances, BudgetShares.@Nullable Largest givingWay) {}
+            long bytes, long ordinaryBytes, int ordinaryInstances, BudgetShares.@Nullable Largest givingWay) {
+        public Usage plus(long otherBytes) {
+            return new Usage(bytes + otherBytes, ordinaryBytes, ordinaryInstances, givingWay);
+        }
+    }
 
     /** Sets the listeners, which read this object themselves. It precedes all other calls. */
     public void connect(RecordListener ofRecords, ListListener ofLists) {
@@ -99,11 +106,11 @@ public final class StoredLists {
 
     /** Whether it tells the instances of a service, or that there are none. */
     public boolean holds(String service) {
-        return holdsAll || byService.containsKey(service);
+        return (holdsAll && revision > 0) || byService.containsKey(service);
     }
 
     boolean knows(String service) {
-        return byService.containsKey(service) || records.keeps(service);
+        return byService.containsKey(service);
     }
 
     public long revision() {
@@ -151,18 +158,17 @@ public final class StoredLists {
     public Usage usage() {
         BudgetShares.Largest largest =
                 isNearLimit(space.bytes()) ? space.shares().largest() : null;
-        return new Usage(
-                space.bytes() + records.keptBytes(), space.ordinaryBytes(), space.ordinaryInstances(), largest);
+        return new Usage(space.bytes(), space.ordinaryBytes(), space.ordinaryInstances(), largest);
     }
 
-    /** Returns the memory that is left for kept instances and for lists that are being loaded. */
+    /** Returns the memory that the stored instances and the lists that are being read leave free. */
     public long spareBytes() {
-        return maxBytes + maxBytes / 4 - space.bytes() - records.keptBytes();
+        return maxBytes + maxBytes / 4 - space.bytes() - loadingBytes;
     }
 
     /** Whether records were left out that a new list would add, or that no longer exist. */
     public boolean isListUseful() {
-        return space.isListUseful(storedLimit());
+        return space.isListUseful(maxBytes);
     }
 
     /** Returns the memory that the stored instances of a service would take if they shared no texts. */
@@ -175,15 +181,17 @@ public final class StoredLists {
         return used > maxBytes - maxBytes / 8;
     }
 
-    /** Returns the limit of the stored instances, as far as kept ones leave room for it. */
-    private long storedLimit() {
-        return Math.min(maxBytes, space.bytes() + spareBytes());
+    /** Counts the memory that a list needs while it is read, or releases it. */
+    void loading(long bytes) {
+        loadingBytes += bytes;
+        if (bytes > 0) {
+            records.loading();
+        }
     }
 
-    /** Takes back the memory that the kept instances of a larger service have borrowed from the stored ones. */
-    void reclaim(String service, long neededBytes) {
-        long share = bytesOf(service) + neededBytes;
-        records.giveWay(service, share, () -> neededBytes <= spareBytes() || records.keptBytes() <= maxBytes / 4);
+    /** A list has the confirmation of a loss, for a service from which it cannot remove an instance. */
+    void lossConfirmed(String service) {
+        records.lossConfirmed(service);
     }
 
     /** Returns an equal instance that shares its texts with the stored ones. */
@@ -216,11 +224,11 @@ public final class StoredLists {
     }
 
     /**
-     * Begins a list of one service, or of all if it is null. It has to be cancelled, or to replace the content.
+     * Begins a list of one service, or of {@link #ALL}. It has to be cancelled, or to replace the content.
      *
      * @param stale whether it is read from one member, without a quorum
      */
-    public ListLoad load(@Nullable String service, boolean stale) {
+    public ListLoad load(String service, boolean stale) {
         return new ListLoad(this, service, stale);
     }
 
@@ -230,12 +238,15 @@ public final class StoredLists {
      * @param wasConfirmed whether a quorum had confirmed the previous content, so that missing instances were deleted
      */
     public Set<String> replace(ListLoad load, long listRevision, boolean wasConfirmed) {
-        if (load.service == null || load.service.equals(DIRECTORY)) {
+        if (load.service.equals(ALL) || load.service.equals(DIRECTORY)) {
             directory = load.directory;
         }
-        return load.service == null
+        load.release();
+        Set<String> changed = load.service.equals(ALL)
                 ? replaceAll(load, listRevision, wasConfirmed)
                 : replaceOne(load.service, load, listRevision, wasConfirmed);
+        load.cancel();
+        return changed;
     }
 
     private Set<String> replaceAll(ListLoad load, long listRevision, boolean wasConfirmed) {
@@ -280,11 +291,10 @@ public final class StoredLists {
             }
         }
         reportReappeared(load, wasConfirmed);
-        space.listed(service, load.space, storedLimit());
+        space.listed(service, load.space, maxBytes);
         setRules(service, load.rules.of(service), update);
         load.of(service).values().forEach(one -> register(space.share(one), !load.lasting.contains(one), update));
         long lastWrite = load.lastWrites.getOrDefault(service, 0L);
-        load.cancel();
         Set<String> touched = update.finish(listRevision, List.of());
         touched.remove(service);
         Set<String> changed = new HashSet<>(lists.listed(service, lastWrite, listRevision, touched));
@@ -315,7 +325,7 @@ public final class StoredLists {
     void keepOnly(Set<String> kept) {
         Omissions omissions = space.omissions();
         space.listByService();
-        if (holdsAll && revision > 0) {
+        if (holds(ALL)) {
             kept.forEach(service -> byService.putIfAbsent(service, List.of()));
         }
         holdsAll = false;
@@ -328,7 +338,7 @@ public final class StoredLists {
     /** Stops holding a single service. */
     void drop(String service) {
         forget(service);
-        space.listed(service, new TableSpace(), storedLimit());
+        space.listed(service, new TableSpace(), maxBytes);
         lists.dropped(service);
     }
 
@@ -432,10 +442,7 @@ public final class StoredLists {
 
     private void register(ServiceInstance instance, boolean canExpire, Update update) {
         records.written(instance, canExpire);
-        if (records.keptBytes() > 0) {
-            reclaim(instance.service(), space.sizeOf(instance));
-        }
-        boolean added = space.add(instance, storedLimit(), update::instancesOf, displaced -> {
+        boolean added = space.add(instance, maxBytes, update::instancesOf, displaced -> {
             update.instancesOf(displaced.service()).remove(displaced.id());
             records.replaced(displaced);
             records.removed(displaced, false);

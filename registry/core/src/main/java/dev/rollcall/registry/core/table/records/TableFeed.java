@@ -39,16 +39,13 @@ final class TableFeed implements ListAge {
     private final StoredLists lists;
     private final Sink sink;
     private final KeyMirror mirror;
-    private final @Nullable String service;
+    private final String service;
     private final String prefix;
     /** Whether the model had confirmed content before this feed. */
     private final boolean continued;
 
     private long revision;
     private @Nullable ListLoad running;
-    /** Whether subscribers have received a list that was marked as outdated. */
-    private boolean sentOutdated;
-
     /** Services that a list has changed. Their subscribers are notified when its age reflects that list. */
     private @Nullable Set<String> listedChanges;
 
@@ -63,40 +60,42 @@ final class TableFeed implements ListAge {
 
     /** Receives lists and changes, on the loop. */
     interface Sink {
-        /**
-         * Called after a list has replaced the content of the model, when its age reflects it.
-         *
-         * @param notifyAll whether to notify the subscribers of unchanged services as well
-         */
-        void replaced(Set<String> changed, boolean notifyAll);
+        /** Called after a list has replaced the content of the model, when its age reflects it. */
+        void replaced(Set<String> changed);
 
         void changed(long revision, List<Change> changes);
 
         /** Called after each page of a list that has left out records. */
-        default void overflowed(ListLoad load) {}
+        void overflowed(ListLoad load);
 
         /** A probe has succeeded. */
-        default void confirmed() {}
+        void confirmed();
 
-        default void failed(Throwable cause) {}
+        /** A watch is open, so that an earlier {@link #failure} has ended. */
+        void watching();
+
+        void failed(Throwable cause);
     }
 
     /**
-     * @param service null for all
+     * @param service a name, {@link StoredLists#ALL} or {@link StoredLists#DIRECTORY}
      * @param earlier how current the content is that the model has of it
      */
-    TableFeed(Following table, @Nullable String service, ListAge earlier, Sink sink) {
+    TableFeed(Following table, String service, ListAge earlier, Sink sink) {
         this.loop = table.loop();
         this.store = table.store();
         this.lists = table.lists();
         this.service = service;
         this.sink = sink;
-        String range = InstanceRecord.INSTANCES + (service == null ? "" : service + "/");
-        this.prefix = StoredLists.DIRECTORY.equals(service) ? SiteDirectory.PREFIX : range;
+        this.prefix = switch (service) {
+            case StoredLists.ALL -> InstanceRecord.INSTANCES;
+            case StoredLists.DIRECTORY -> SiteDirectory.PREFIX;
+            default -> InstanceRecord.INSTANCES + service + "/";
+        };
         this.continued = earlier.isConfirmed();
         this.staleAtNanos = earlier.currentNanos();
         this.noStaleListUntilNanos = loop.nanoTime();
-        this.mirror = service == null
+        this.mirror = service.equals(StoredLists.ALL)
                 ? KeyMirror.ofRange(loop, store, prefix, new Changes(), Load::new)
                 : KeyMirror.ofPart(loop, store, prefix, new Changes(), Load::new);
     }
@@ -214,9 +213,7 @@ final class TableFeed implements ListAge {
                 String reason = String.valueOf(result.cause());
                 LOG.debug("{}: cannot list instances without a quorum: {}", lists.title(), reason);
             }
-            if (service != null || result.failed()) {
-                load.cancel();
-            }
+            load.cancel();
             long tookMs = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - askedNanos);
             long intervalMs = Math.max(STALE_LIST_INTERVAL_MS, PAUSE_FACTOR * tookMs);
             loop.after(result.succeeded() ? intervalMs : STALE_LIST_DELAY_MS, this::listStale);
@@ -242,7 +239,7 @@ final class TableFeed implements ListAge {
         if (first || asOfNanos - staleAtNanos > 0) {
             staleAtNanos = asOfNanos;
         }
-        sink.replaced(changed, first);
+        sink.replaced(changed);
     }
 
     private final class Load implements KeyMirror.Load {
@@ -273,7 +270,7 @@ final class TableFeed implements ListAge {
         public void changed(long through, List<Change> changes) {
             if (through > revision) {
                 revision = through;
-                sentOutdated |= freshness(loop.nanoTime()) != Freshness.CURRENT;
+
                 sink.changed(through, changes);
             }
         }
@@ -282,20 +279,21 @@ final class TableFeed implements ListAge {
         public void confirmed() {
             Set<String> changed = listedChanges;
             listedChanges = null;
-            boolean first = !confirmed;
             confirmed = true;
-            boolean outdated = freshness(loop.nanoTime()) != Freshness.CURRENT;
-            boolean notifyAll = first || (sentOutdated && !outdated);
-            sentOutdated = outdated;
-            if (changed != null || notifyAll) {
-                sink.replaced(changed == null ? Set.of() : changed, notifyAll);
+            if (changed != null) {
+                sink.replaced(changed);
             }
             sink.confirmed();
         }
 
         @Override
+        public void watching(boolean identified) {
+            sink.watching();
+        }
+
+        @Override
         public void lost(String reason) {
-            if (service == null) {
+            if (service.equals(StoredLists.ALL)) {
                 LOG.info("{}: listing all instances again after revision {}: {}", lists.title(), revision, reason);
             }
             sink.failed(new HistoryLostException(reason));

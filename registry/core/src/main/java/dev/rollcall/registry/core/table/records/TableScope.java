@@ -2,12 +2,10 @@ package dev.rollcall.registry.core.table.records;
 
 import dev.rollcall.client.balance.Backoff;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what a table follows: all services with one {@link TableFeed}, or the {@link HeldServices} that are used. It changes
- * to the latter when a record does not fit, and back when the store has fewer. Confined to its loop.
+ * Decides which {@link HeldServices} a table has: all while they fit, and otherwise those that are used. Confined to its loop.
  */
 public final class TableScope {
     /** See {@link HeldServices#MAX_SERVICES}. */
@@ -31,7 +28,7 @@ public final class TableScope {
     private static final int MIN_INSTANCE_BYTES = 400;
 
     private static final long CALL_TIMEOUT_MS = 10_000;
-    private static final long REVIEW_MS = 5_000;
+
     /** The store visits each key for a count, so that large registries are counted less often. */
     private static final long COUNT_MS_PER_KEY = 2;
 
@@ -51,18 +48,15 @@ public final class TableScope {
     private final EventLoop loop;
     private final StoredLists lists;
     private final Following.Readers readers;
-    private final @Nullable HoldOptions options;
+    private final HoldOptions options;
     private final ServiceUses uses = new ServiceUses(MAX_USED_SERVICES);
     private final SavedNames saved;
     /** Topics whose service is being loaded. */
     private final Set<String> loading = new HashSet<>();
 
     private final Backoff countRetries;
-    private volatile ListAge age;
-    private @Nullable TableFeed all;
-    private @Nullable Part part;
-    /** Completes when the list of all services has arrived or is given up. */
-    private Promise<Void> listed = Promise.promise();
+    private final HeldServices held;
+    private final FirstLookups lookups;
 
     private volatile long keys = NOT_COUNTED;
     /** Number of keys that did not fit. */
@@ -80,25 +74,20 @@ public final class TableScope {
     private Runnable onPublished = () -> {};
     private Consumer<String> onSubscribed = topic -> {};
 
-    private record Part(HeldServices held, FirstLookups lookups) {}
-
     /** The time of the saved lists that the table has loaded, and whether they were all services. */
     private record Restored(long currentNanos, boolean allServices) {}
 
-    /**
-     * Reads the saved names, which blocks.
-     *
-     * @param options null for a table that always follows all services
-     */
-    public TableScope(Following table, @Nullable HoldOptions options) {
+    /** Reads the saved names, which blocks. */
+    public TableScope(Following table, HoldOptions options) {
         this.table = table;
         this.loop = table.loop();
         this.lists = table.lists();
         this.readers = table.readers();
         this.options = options;
-        this.saved = new SavedNames(loop, options == null ? null : options.savedNames());
+        this.saved = new SavedNames(loop, options.savedNames());
         this.countRetries = new Backoff(50, 3_000, loop.random());
-        this.age = new ListAge.Fixed(false, loop.nanoTime(), null);
+        this.held = new HeldServices(table, uses, new Needs());
+        this.lookups = new FirstLookups(table, held, this::registryChanged);
         this.nextCountMs = loop.monotonicMs();
         this.nextListMs = loop.monotonicMs() - 2 * MAX_LIST_INTERVAL_MS;
         uses.advance(loop.monotonicMs());
@@ -106,7 +95,7 @@ public final class TableScope {
 
     /** Thread-safe. */
     public ListAge age() {
-        return age;
+        return held;
     }
 
     /** Whether the store had instances when they were last counted. Thread-safe. */
@@ -116,26 +105,21 @@ public final class TableScope {
 
     /** Whether the table may hold single services. Thread-safe. */
     public boolean isOnDemand() {
-        return options != null && options.allowed().getAsBoolean();
+        return options.allowed().getAsBoolean();
     }
 
     /** Notes a lookup of a service in memory. Thread-safe. */
     public void touch(String service) {
-        if (options != null) {
-            uses.touch(service);
-        }
+        uses.touch(service);
     }
 
     public void start() {
-        if (options == null || !isOnDemand()) {
-            followAll();
+        if (!isOnDemand()) {
+            holdAll();
         } else if (options.always()) {
-            followUsed();
+            holdUsed();
         } else {
             countFirst();
-        }
-        if (options != null) {
-            review();
         }
     }
 
@@ -152,33 +136,33 @@ public final class TableScope {
     /** Replaces the content with saved lists, and starts the feeds again from it. Notifies no subscriber. */
     public void restore(
             Map<String, List<KeyValue.Pair>> byService, long revision, ListAge ofLists, boolean allServices) {
-        boolean followedAll = all != null;
-        boolean followedUsed = part != null;
-        closeFeeds();
+        boolean wasOpen = held.isOpen();
+        boolean wasAll = held.follows(StoredLists.ALL);
+        held.close();
         restored = new Restored(ofLists.currentNanos(), allServices);
-        age = ofLists;
+        held.setAge(ofLists);
         lists.keepOnly(Set.of());
         byService.forEach((service, records) -> {
             ListLoad load = lists.load(service, true);
             records.forEach(load::add);
             lists.replace(load, revision, false);
         });
-        if (followedAll) {
-            followAll();
-        } else if (followedUsed) {
-            followUsed();
+        if (wasAll) {
+            holdAll();
+        } else if (wasOpen) {
+            holdUsed();
         }
     }
 
     /** Thread-safe. */
     public Freshness freshness() {
-        return isFromDisk() ? Freshness.SAVED : age.freshness(loop.nanoTime());
+        return isFromDisk() ? Freshness.SAVED : held.freshness(loop.nanoTime());
     }
 
     /** A feed inherits the time of the saved lists, and keeps it until its first list from the store. */
     private boolean isFromDisk() {
         Restored fromDisk = restored;
-        return fromDisk != null && fromDisk.currentNanos() == age.currentNanos();
+        return fromDisk != null && fromDisk.currentNanos() == held.currentNanos();
     }
 
     /** Whether the table serves saved lists, and no other service existed when they were saved. Thread-safe. */
@@ -203,13 +187,13 @@ public final class TableScope {
                 return;
             }
             if (counted.failed()) {
-                age = new ListAge.Fixed(false, age.currentNanos(), counted.cause());
+                held.setAge(new ListAge.Fixed(false, held.currentNanos(), counted.cause()));
                 loop.after(countRetries.nextDelayMs(), this::countFirst);
             } else if (mayFit() || !isOnDemand()) {
-                followAll();
+                holdAll();
             } else {
                 logPart();
-                followUsed();
+                holdUsed();
             }
         });
     }
@@ -231,104 +215,70 @@ public final class TableScope {
     }
 
     private void review() {
-        if (closed) {
-            return;
-        }
-        loop.after(REVIEW_MS, this::review);
         readers.watched().forEach(uses::touch);
         reviewHealthWatch();
-        Part current = part;
-        if (current == null) {
-            uses.advance(loop.monotonicMs());
-            uses.forgetBefore(loop.monotonicMs() - HeldServices.UNUSED_MS);
-            return;
-        }
-        if (!isOnDemand()) {
-            followAll();
-            return;
-        }
-        current.lookups().closeUnusedWatch();
+        lookups.closeUnusedWatch();
         readers.subscribed().forEach(this::subscribed);
         if (readers.hasSubscribers(Following.Readers.ANY)) {
             subscribed(Following.Readers.ANY);
         }
-        if (wantsAll() && loop.monotonicMs() >= nextCountMs) {
-            followAllIfItFits(current);
+        if (wantsAll() && (!isOnDemand() || loop.monotonicMs() >= nextCountMs)) {
+            holdAllIfTheyFit();
         }
     }
 
     /** A health watch uses all services. A voter would send it all checks after each change, which costs more than the changes. */
     private boolean wantsAll() {
-        return options == null || !options.always() || readers.hasHealthWatch();
+        return !isOnDemand() || !options.always() || readers.hasHealthWatch();
     }
 
     /** Follows the beginning or the end of a health watch, in a table that otherwise holds only the services that are used. */
     public void reviewHealthWatch() {
-        if (closed || options == null || !options.always() || !isOnDemand()) {
+        if (!held.isOpen() || !options.always() || !isOnDemand()) {
             return;
         }
         boolean begins = readers.hasHealthWatch() && !hadHealthWatch;
         hadHealthWatch = readers.hasHealthWatch();
-        if (begins && part != null) {
-            followAllIfItFits(part);
-        } else if (!hadHealthWatch && all != null && freshness() == Freshness.CURRENT) {
-            followUsed();
+        if (begins) {
+            holdAllIfTheyFit();
+        } else if (!hadHealthWatch && held.follows(StoredLists.ALL) && freshness() == Freshness.CURRENT) {
+            holdUsed();
         }
     }
 
-    private void followAllIfItFits(Part current) {
+    private void holdAllIfTheyFit() {
+        if (held.follows(StoredLists.ALL)) {
+            return;
+        }
+        if (!isOnDemand()) {
+            holdAll();
+            return;
+        }
         count().onSuccess(counted -> {
             boolean due = loop.monotonicMs() >= nextListMs || counted < tooManyKeys - tooManyKeys / 8;
             // The held services are not followed while all are listed.
-            boolean calm = current.lookups().isIdle() && age.freshness(loop.nanoTime()) == Freshness.CURRENT;
-            if (current.equals(part) && mayFit() && due && calm) {
-                followAll();
+            boolean calm = lookups.isIdle() && held.freshness(loop.nanoTime()) == Freshness.CURRENT;
+            if (held.isOpen() && !held.follows(StoredLists.ALL) && mayFit() && due && calm) {
+                holdAll();
             }
         });
     }
 
-    private void followAll() {
-        boolean again = part != null;
-        closeFeeds();
-        listed = Promise.promise();
-        TableFeed feed = new TableFeed(table, null, age, new TableFeed.Sink() {
-            @Override
-            public void replaced(Set<String> changed, boolean notifyAll) {
-                if (listed.tryComplete()) {
-                    saved.save(Set::of);
-                    if (again) {
-                        LOG.info("{}: holding all services again", lists.title());
-                    }
-                }
-                if (notifyAll) {
-                    readers.loaded();
-                }
-                readers.changed(notifyAll ? Set.of() : changed, !notifyAll);
-            }
-
-            @Override
-            public void changed(long revision, List<Change> changes) {
-                Set<String> changed = lists.apply(revision, changes);
-                if (!lists.omissions().isEmpty() && isOnDemand()) {
-                    tooLarge(true);
-                }
-                readers.changed(changed, false);
-            }
-
-            @Override
-            public void overflowed(ListLoad load) {
-                if (isOnDemand()) {
-                    tooLarge(load.isFull());
-                }
+    private void holdAll() {
+        boolean again = held.isOpen();
+        lookups.close();
+        held.hold(Set.of(StoredLists.ALL));
+        held.follow(StoredLists.ALL).onSuccess(listed -> {
+            if (again && held.follows(StoredLists.ALL)) {
+                LOG.info("{}: holding all services again", lists.title());
             }
         });
-        all = feed;
-        age = feed;
-        feed.start(true);
     }
 
-    /** @param full false if there was no room only beside the earlier content, or for a large record */
     private void tooLarge(boolean full) {
+        if (!isOnDemand()) {
+            return;
+        }
         if (lists.holdsAll()) {
             logPart();
         }
@@ -337,7 +287,7 @@ public final class TableScope {
                 : Math.min(2 * listIntervalMs, MAX_LIST_INTERVAL_MS);
         nextListMs = loop.monotonicMs() + listIntervalMs;
         boolean once = !full && listIntervalMs == MIN_COUNT_INTERVAL_MS;
-        followUsed();
+        holdUsed();
         count().onSuccess(counted -> tooManyKeys = once ? counted + 1 : counted);
     }
 
@@ -348,7 +298,7 @@ public final class TableScope {
                 lists.maxBytes());
     }
 
-    private void followUsed() {
+    private void holdUsed() {
         Set<String> names = new HashSet<>(uses.mostRecent(HeldServices.MAX_SERVICES));
         names.addAll(neededNames());
         if (lists.revision() == 0 || isFromDisk()) {
@@ -357,14 +307,8 @@ public final class TableScope {
         }
         names.addAll(isFromDisk() ? lists.services() : Set.of());
         names.removeIf(name -> !DnsLabel.isLegal(name));
-        closeFeeds();
-        lists.keepOnly(names);
-        HeldServices held = new HeldServices(table, age, uses, this::isNeeded, this::saveNames);
-        part = new Part(held, new FirstLookups(table, held, this::registryChanged));
-        age = held;
-        held.start(names);
-        listed.tryComplete();
-        if (age.isConfirmed()) {
+        held.hold(names);
+        if (held.isConfirmed()) {
             readers.changedAny();
         }
     }
@@ -372,20 +316,8 @@ public final class TableScope {
     /** Returns the services that are pinned or have subscribers. */
     public Set<String> neededNames() {
         Set<String> names = readers.subscribed();
-        names.addAll(options == null ? Set.of() : options.pinned());
+        names.addAll(options.pinned());
         return names;
-    }
-
-    private boolean isNeeded(String service) {
-        return readers.hasSubscribers(service)
-                || (options != null && options.pinned().contains(service));
-    }
-
-    private void saveNames() {
-        Part current = part;
-        if (current != null) {
-            saved.save(() -> current.equals(part) ? current.held().names() : saved.names());
-        }
     }
 
     private void registryChanged(String service) {
@@ -404,41 +336,32 @@ public final class TableScope {
     /** Completes when the table tells the instances of a service. Fails with {@link NotLoadedException}. */
     public Future<Void> load(String service) {
         long timeoutMs =
-                age.freshness(loop.nanoTime()) != Freshness.CURRENT ? FIRST_LOOKUP_IN_OUTAGE_MS : FIRST_LOOKUP_MS;
+                held.freshness(loop.nanoTime()) != Freshness.CURRENT ? FIRST_LOOKUP_IN_OUTAGE_MS : FIRST_LOOKUP_MS;
         if (lists.holds(service)) {
             return Future.succeededFuture();
         }
-        return part != null
-                ? part.lookups().load(service, timeoutMs)
-                : afterList().compose(none -> load(service));
-    }
-
-    private Future<Void> afterList() {
-        return closed || isFromDisk()
-                ? Future.failedFuture(new NotLoadedException())
-                : loop.withTimeout(FIRST_LOOKUP_MS, listed.future())
-                        .recover(cause -> Future.failedFuture(new NotLoadedException("the services", cause)));
+        return held.isOpen() ? lookups.load(service, timeoutMs) : Future.failedFuture(new NotLoadedException());
     }
 
     /** Whether a service is not held, and known not to exist. */
     public boolean isAbsent(String service) {
-        return part != null && !part.held().follows(service) && part.lookups().isAbsent(service);
+        return !held.follows(service) && lookups.isAbsent(service);
     }
 
     /** Follows what a topic needs. Its subscribers are notified if that is news to them. */
     public void subscribed(String topic) {
         onSubscribed.accept(topic);
-        Part current = part;
-        if (current == null) {
+        boolean any = topic.equals(Following.Readers.ANY);
+        if (!held.isOpen() || held.follows(any ? StoredLists.ALL : topic)) {
             return;
         }
-        if (topic.equals(Following.Readers.ANY)) {
-            boolean missed = !current.lookups().isWatching();
-            Future<Long> opened = current.lookups().watch().index();
+        if (any) {
+            boolean missed = !lookups.isWatching();
+            Future<Long> opened = lookups.watch().index();
             if (missed) {
                 opened.onSuccess(index -> readers.changedAny());
             }
-        } else if (!current.held().follows(topic) && !isAbsent(topic) && loading.add(topic)) {
+        } else if (!isAbsent(topic) && loading.add(topic)) {
             load(topic).onComplete(loaded -> {
                 loading.remove(topic);
                 if (loaded.succeeded() && !lists.holds(topic)) {
@@ -457,31 +380,27 @@ public final class TableScope {
         if (lists.holdsAll()) {
             return Future.succeededFuture(ofLists.getAsLong());
         }
-        return part == null
-                ? afterList().compose(none -> indexOfAll(ofLists))
-                : loop.withTimeout(FIRST_LOOKUP_MS, part.lookups().watch().index())
-                        .recover(cause -> Future.failedFuture(new NotLoadedException("the services", cause)));
+        if (!held.isOpen()) {
+            return Future.failedFuture(new NotLoadedException());
+        }
+        Future<Long> index = held.follows(StoredLists.ALL)
+                ? held.follow(StoredLists.ALL).compose(listed -> indexOfAll(ofLists))
+                : lookups.watch().index();
+        return loop.withTimeout(FIRST_LOOKUP_MS, index)
+                .recover(cause -> Future.failedFuture(new NotLoadedException("the services", cause)));
     }
 
     /** Whether lookups of a service show its change at this revision. */
     public boolean hasReached(String service, long revision) {
-        if (part == null) {
-            return lists.revision() >= revision
-                    && (revision == 0 || listed.future().isComplete());
-        }
         if (revision > 0) {
-            part.lookups().exists(service);
+            lookups.exists(service);
         }
-        return part.held().hasReached(service, revision);
+        return held.hasReached(service, revision);
     }
 
     /** Lists again what is incomplete. */
     public void relist() {
-        if (all != null) {
-            all.relist();
-        } else if (part != null) {
-            part.held().relistIncomplete();
-        }
+        held.relistIncomplete();
     }
 
     public boolean isClosed() {
@@ -490,19 +409,29 @@ public final class TableScope {
 
     public void close() {
         closed = true;
-        closeFeeds();
+        lookups.close();
+        held.close();
     }
 
-    private void closeFeeds() {
-        if (all != null) {
-            all.close();
-            all = null;
+    private final class Needs implements HeldServices.Owner {
+        @Override
+        public boolean isNeeded(String service) {
+            return readers.hasSubscribers(service) || options.pinned().contains(service);
         }
-        Part current = part;
-        part = null;
-        if (current != null) {
-            current.lookups().close();
-            current.held().close();
+
+        @Override
+        public void namesChanged() {
+            saved.save(() -> held.isOpen() ? held.names() : saved.names());
+        }
+
+        @Override
+        public void review() {
+            TableScope.this.review();
+        }
+
+        @Override
+        public void tooLarge(boolean full) {
+            TableScope.this.tooLarge(full);
         }
     }
 }
