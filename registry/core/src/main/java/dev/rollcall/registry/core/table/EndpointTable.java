@@ -27,8 +27,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In-memory table of the instances of all services. Lookups, event streams, DNS and gateways read it; one watch updates
- * it. A table {@link #onDemand} can hold the services in use instead.
+ * In-memory table of the instances of a set of services: all, unless it is {@link #onDemand}. Lookups, event streams, DNS and gateways
+ * read it; watches update it.
  *
  * <p>Invariant: a snapshot is the complete content of the store at its revision, with what this agent knows beyond it:
  * suspects (see {@link Protection}) and the results of its probes and checks. A lost watch never empties the table: it keeps the last known content, and {@link
@@ -182,8 +182,8 @@ public final class EndpointTable implements Lookup {
     }
 
     /**
-     * Limits the memory of the instances; the default is a quarter of the heap. Suspects and a list that is being loaded can
-     * take a quarter of the limit in addition. Call it before {@link #start}.
+     * Limits the memory of the instances; the default is a quarter of the heap. A list that is being loaded and the suspects can
+     * take three eighths of the limit in addition. Call it before {@link #start}.
      *
      * @return this table
      */

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A table that holds the services in use when the registry does not fit. With a manual clock. */
 @SuppressWarnings("NullAway.Init")
@@ -144,6 +145,29 @@ class OnDemandTableTest {
         for (int i = 0; i < 60; i++) {
             clock.advance(ofSeconds(1));
             assertFalse(table.status().isOutdated(), "probes resume without renewals");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void renewalsReplaceProbesButDoNotHideASilentWatch(boolean usedOnly) {
+        fill(0, 1);
+        start(usedOnly, Set.of("s0"));
+        clock.advance(ofSeconds(10));
+        int before = store.samples();
+        renewFor(120);
+        assertTrue(store.samples() - before <= 4, () -> store.samples() - before + " probes");
+
+        store.silenceWatches();
+        Records.put(store, "s0", "late");
+        renewFor(45);
+        assertTrue(ids("s0").contains("late"));
+    }
+
+    private void renewFor(int seconds) {
+        for (int i = 0; i < seconds; i += 3) {
+            store.renew(1);
+            clock.advance(ofSeconds(3));
         }
     }
 

@@ -185,6 +185,21 @@ class TableLimitTest {
     }
 
     @Test
+    void suspectsOfManySmallServicesGiveWayToRecords() {
+        lease = 7;
+        for (int service = 0; service < 20; service++) {
+            putMany(service + "s", 4, 1);
+        }
+        List.copyOf(store.keySet()).forEach(this::delete);
+        assertEquals(80, model.snapshot().suspects());
+
+        putMany("web", 90, 1);
+        assertEquals(90, model.snapshot().service("web").instances().size());
+        assertTrue(model.snapshot().suspects() > 0);
+        assertWithinLimit();
+    }
+
+    @Test
     void serviceIsCompleteOrMarkedAfterAnyChanges() {
         Random random = new Random(Long.getLong("test.seed", 1));
         for (int step = 0; step < 400; step++) {
