@@ -38,6 +38,10 @@ final class Leader {
         return replication;
     }
 
+    boolean isHeartbeatDue() {
+        return heartbeatDue;
+    }
+
     long transferTarget() {
         return transferTarget;
     }

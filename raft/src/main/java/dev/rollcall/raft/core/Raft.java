@@ -261,6 +261,11 @@ public final class Raft {
                 state.loads.take());
     }
 
+    /** Whether a read has to cause messages of its own if it begins now, and none if it waits for the next heartbeat. */
+    public boolean awaitsHeartbeat() {
+        return leader != null && !leader.isHeartbeatDue() && !state.membership.isOnlyVoter(state.self());
+    }
+
     /** Current term, leader and role; may be newer than the last reported ones. */
     public SoftState softState() {
         return state.role.softState();

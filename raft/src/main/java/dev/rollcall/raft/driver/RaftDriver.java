@@ -212,6 +212,11 @@ public final class RaftDriver {
         }
     }
 
+    /** See {@link Raft#awaitsHeartbeat}. */
+    public boolean awaitsHeartbeat() {
+        return raft.awaitsHeartbeat();
+    }
+
     /** Term, leader and role after the last input; they determine whether the next proposal is accepted. */
     public SoftState softState() {
         return raft.softState();

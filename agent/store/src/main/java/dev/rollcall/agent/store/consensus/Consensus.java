@@ -169,6 +169,11 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     }
 
     @Override
+    public boolean awaitsHeartbeat() {
+        return driver().awaitsHeartbeat();
+    }
+
+    @Override
     public ProposeResult propose(byte[] command) {
         return driver().propose(List.of(command));
     }

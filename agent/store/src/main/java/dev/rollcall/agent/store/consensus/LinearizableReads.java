@@ -31,6 +31,9 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     /** Limit of pending reads. More are refused. */
     static final int MAX_WAITING = 100_000;
 
+    /** Outlasts the default interval of heartbeats. An agent doubts a voter that responds much later. */
+    private static final int MAX_DEFERRAL_TIMERS = 3;
+
     /** Continues confirmed reads. */
     public interface Applied {
         /** Runs the actions on the apply thread when this index is applied. */
@@ -53,6 +56,10 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
     private final LongAdder failures = new LongAdder();
     private final CompletionBatch responses = new CompletionBatch();
     private final Queue<Confirmed> unapplied = new ArrayDeque<>();
+    /** They wait for a round that costs no messages of its own. */
+    private final List<Pending> deferred = new ArrayList<>();
+
+    private int deferredTimers;
     private List<Pending> inRound = new ArrayList<>();
     /** Id of the current round, 0 if there is none. */
     private long round;
@@ -127,10 +134,22 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         queued.add(new Pending(deadlineNanos, confirmed, failed));
     }
 
+    /** Like {@link #confirm}, but waits for the next heartbeat or the round of another read. Raft thread only. */
+    public void confirmLater(long deadlineNanos, Consumer<CompletionBatch> confirmed, Runnable failed) {
+        pendingCount.incrementAndGet();
+        deferredTimers = deferred.isEmpty() ? 0 : deferredTimers;
+        deferred.add(new Pending(deadlineNanos, confirmed, failed));
+    }
+
+    private boolean isDeferralOver() {
+        return !deferred.isEmpty() && (!raft.awaitsHeartbeat() || deferredTimers >= MAX_DEFERRAL_TIMERS);
+    }
+
     @Override
     public void beforeFlush() {
-        if (round == 0 && !queued.isEmpty()) {
-
+        if (round == 0 && (!queued.isEmpty() || isDeferralOver())) {
+            inRound.addAll(deferred);
+            deferred.clear();
             Pending next;
             while ((next = queued.poll()) != null) {
                 inRound.add(next);
@@ -181,8 +200,10 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
 
     @Override
     public void onTimer(long nowNanos) {
+        deferredTimers++;
         periodic.release(queued);
-        pendingCount.addAndGet(-failOverdue(inRound, nowNanos) - failOverdue(queued, nowNanos));
+        pendingCount.addAndGet(
+                -failOverdue(inRound, nowNanos) - failOverdue(queued, nowNanos) - failOverdue(deferred, nowNanos));
         forgetApplied();
         unapplied.forEach(confirmed -> failOverdue(confirmed.reads(), nowNanos));
         unapplied.removeIf(confirmed -> confirmed.reads().isEmpty());
@@ -221,6 +242,7 @@ public final class LinearizableReads implements ReadIndex, RaftComponent {
         periodic.release(queued);
         inRound.forEach(read -> read.failed().run());
         queued.forEach(read -> read.failed().run());
+        deferred.forEach(read -> read.failed().run());
         forgetApplied();
         unapplied.forEach(
                 confirmed -> confirmed.reads().forEach(read -> read.failed().run()));

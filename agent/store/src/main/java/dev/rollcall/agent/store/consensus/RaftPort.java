@@ -17,6 +17,11 @@ public interface RaftPort {
     /** Term, leader and role after the last input. Raft thread only. */
     SoftState softState();
 
+    /** Whether this member leads others, and its next flush has no heartbeats that a ReadIndex round could share. Raft thread only. */
+    default boolean awaitsHeartbeat() {
+        return false;
+    }
+
     /** Proposes one command. Raft thread only. */
     ProposeResult propose(byte[] command);
 

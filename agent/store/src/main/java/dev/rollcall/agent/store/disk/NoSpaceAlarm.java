@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class NoSpaceAlarm {
     private static final Logger log = LoggerFactory.getLogger(NoSpaceAlarm.class);
-    private static final long CHECK_INTERVAL_MS = 250;
+    /** The writers check the disk themselves, so this only finds what other programs have done. */
+    private static final long CHECK_INTERVAL_MS = 1_000;
+
+    private static final long SHORTAGE_INTERVAL_MS = 250;
     private static final long CHECKING = -1;
 
     private final Vertx vertx;
@@ -61,7 +64,11 @@ public final class NoSpaceAlarm {
         vertx.executeBlocking(this::requiredAction)
                 .compose(action -> action == AlarmAction.GET ? Future.succeededFuture() : propose(action))
                 .onFailure(e -> log.debug("NOSPACE alarm: proposal failed, will retry: {}", e.getMessage()))
-                .onComplete(done -> next = vertx.setTimer(CHECK_INTERVAL_MS, id -> checkAndPropose()));
+                .onComplete(done -> next = vertx.setTimer(intervalMs(), id -> checkAndPropose()));
+    }
+
+    private long intervalMs() {
+        return space.hasBallast() ? CHECK_INTERVAL_MS : SHORTAGE_INTERVAL_MS;
     }
 
     public void stop() {

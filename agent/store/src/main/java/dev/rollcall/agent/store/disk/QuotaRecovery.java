@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class QuotaRecovery {
     private static final Logger log = LoggerFactory.getLogger(QuotaRecovery.class);
-    private static final long CHECK_INTERVAL_MS = 250;
+    private static final long CHECK_INTERVAL_MS = 1_000;
     /** Part of a quota. Without it, a store that is really full would raise and disarm its alarm with each large write. */
     private static final double MARGIN = 0.1;
 

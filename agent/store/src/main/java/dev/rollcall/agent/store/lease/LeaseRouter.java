@@ -45,7 +45,11 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private static final long BATCH_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record PendingRequest(
-            Request request, long deadlineNanos, @Nullable Executor loop, Promise<Long> promise) {}
+            Request request,
+            boolean periodic,
+            long deadlineNanos,
+            @Nullable Executor loop,
+            Promise<Long> promise) {}
 
     private record Batch(List<PendingRequest> requests, long sentAtNanos) {}
 
@@ -139,7 +143,12 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         long deadlineNanos = runtime.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
-        PendingRequest pending = new PendingRequest(request, deadlineNanos, runtime.callerLoop(), Promise.promise());
+        PendingRequest pending = new PendingRequest(
+                request,
+                mayWait && request.kind() == Kind.RENEW,
+                deadlineNanos,
+                runtime.callerLoop(),
+                Promise.promise());
         if (!(mayWait && periodic.hold(pending, pending))) {
             queued.add(pending);
             raft.post(() -> {});
@@ -165,7 +174,9 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         long id = ++lastBatch;
         Batch batch = new Batch(requests, runtime.nanoTime());
         LeaseRenewalBatch message = new LeaseRenewalBatch(
-                id, requests.stream().map(PendingRequest::request).toList());
+                id,
+                requests.stream().map(PendingRequest::request).toList(),
+                !requests.isEmpty() && requests.stream().allMatch(PendingRequest::periodic));
         if (now.role() == Role.LEADER) {
             batches.put(id, batch);
             processAsLeader(now.term(), message, result -> raft.post(() -> resultReceived(result)));
@@ -195,10 +206,14 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
 
     /** Confirms leadership with a new ReadIndex round, then processes the batch. */
     private void processAsLeader(long term, LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
-        reads.confirm(
-                runtime.nanoTime() + BATCH_TIMEOUT_NANOS,
-                out -> leader.process(term, batch, responder),
-                () -> responder.accept(LeaseRenewalResult.notLeader(batch)));
+        long deadlineNanos = runtime.nanoTime() + BATCH_TIMEOUT_NANOS;
+        Consumer<CompletionBatch> confirmed = out -> leader.process(term, batch, responder);
+        Runnable failed = () -> responder.accept(LeaseRenewalResult.notLeader(batch));
+        if (batch.periodic()) {
+            reads.confirmLater(deadlineNanos, confirmed, failed);
+        } else {
+            reads.confirm(deadlineNanos, confirmed, failed);
+        }
     }
 
     /** Handles the result of a batch that this member sent. */

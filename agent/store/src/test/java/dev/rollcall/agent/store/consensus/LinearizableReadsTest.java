@@ -46,6 +46,30 @@ class LinearizableReadsTest {
     }
 
     @Test
+    void deferredConfirmationWaitsForAHeartbeatAnotherReadOrItsLimit() {
+        List<String> confirmed = new ArrayList<>();
+        long deadlineNanos = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
+        List<Runnable> ends = List.of(
+                () -> raft.awaitsHeartbeat = false,
+                () -> reads.confirm(deadlineNanos, out -> confirmed.add("other"), () -> {}),
+                () -> reads.onTimer(System.nanoTime()));
+        for (Runnable end : ends) {
+            int rounds = raft.rounds.size();
+            raft.awaitsHeartbeat = true;
+            reads.confirmLater(deadlineNanos, out -> confirmed.add("deferred"), () -> {});
+            reads.onTimer(System.nanoTime());
+            reads.onTimer(System.nanoTime());
+            reads.beforeFlush();
+            assertEquals(rounds, raft.rounds.size());
+            end.run();
+            reads.beforeFlush();
+            confirm(rounds + 1);
+        }
+        assertEquals(List.of("deferred", "deferred", "other", "deferred"), confirmed);
+        assertEquals(0, reads.pending());
+    }
+
+    @Test
     void limitsPendingReads() {
         for (int i = 0; i < LinearizableReads.MAX_WAITING; i++) {
             assertFalse(reads.await(0).isComplete());

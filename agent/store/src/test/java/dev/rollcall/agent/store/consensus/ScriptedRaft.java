@@ -12,6 +12,13 @@ public final class ScriptedRaft implements RaftPort {
     final List<Long> rounds = new ArrayList<>();
     SoftState soft = new SoftState(3, 2, Role.FOLLOWER);
 
+    boolean awaitsHeartbeat;
+
+    @Override
+    public boolean awaitsHeartbeat() {
+        return awaitsHeartbeat;
+    }
+
     @Override
     public void post(Runnable task) {
         task.run();

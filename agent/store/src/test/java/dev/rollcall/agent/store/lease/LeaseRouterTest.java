@@ -64,6 +64,20 @@ class LeaseRouterTest {
     }
 
     @Test
+    void onlyABatchOfPeriodicRenewalsMayWaitAtTheLeader() {
+        assertFalse(router.renewPeriodic(5).isComplete());
+        router.beforeFlush();
+        assertFalse(router.renewPeriodic(5).isComplete());
+        router.disconnected(6);
+        router.beforeFlush();
+        assertFalse(router.renew(5).isComplete());
+        router.beforeFlush();
+        assertEquals(
+                List.of(true, false, false),
+                sent.stream().map(LeaseRenewalBatch::periodic).toList());
+    }
+
+    @Test
     void retriesIfReceiverIsNotLeader() {
         Future<Long> renewed = router.renew(5);
         router.beforeFlush();

@@ -11,12 +11,17 @@ import java.util.Map;
  *
  * @param batchId chosen by the sender, repeated in the result
  * @param requests requests in order. A batch without any says that agents wait at the sender
+ * @param periodic whether it has only renewals in the background, which may wait for the leader's next heartbeat
  */
-public record LeaseRenewalBatch(long batchId, List<Request> requests) {
+public record LeaseRenewalBatch(long batchId, List<Request> requests, boolean periodic) {
     /** Limit of requests in a batch. */
     public static final int MAX = 4_096;
 
     private static final List<Kind> KINDS = List.of(Kind.values());
+
+    public LeaseRenewalBatch(long batchId, List<Request> requests) {
+        this(batchId, requests, false);
+    }
 
     /** What a request is about. The positions are part of the wire format. */
     public enum Kind {
@@ -52,12 +57,13 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
         return missingByLease;
     }
 
+    /** The id, nine bytes for each request, and a last byte only if it is periodic. */
     public byte[] encode() {
-        Buffer out = Buffer.buffer(8 + 9 * requests.size()).appendLong(batchId);
+        Buffer out = Buffer.buffer(9 + 9 * requests.size()).appendLong(batchId);
         for (Request request : requests) {
             out.appendByte((byte) KINDS.indexOf(request.kind())).appendLong(request.leaseId());
         }
-        return out.getBytes();
+        return (periodic ? out.appendByte((byte) 1) : out).getBytes();
     }
 
     /** Reads what {@link #encode} wrote. */
@@ -67,6 +73,6 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests) {
             int code = in.getUnsignedByte(at);
             requests.add(new Request(code < KINDS.size() ? KINDS.get(code) : Kind.REMAINING, in.getLong(at + 1)));
         }
-        return new LeaseRenewalBatch(in.getLong(0), requests);
+        return new LeaseRenewalBatch(in.getLong(0), requests, in.length() > 8 + 9 * requests.size());
     }
 }
