@@ -25,6 +25,7 @@ import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import java.util.ArrayList;
@@ -37,6 +38,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -99,6 +101,7 @@ public final class Catalog {
     private final Supplier<@Nullable String> memoryCheck;
     private final IndexStarter starter;
     private final AtomicInteger queries;
+    private final AtomicReference<Future<Void>> lastTurn;
     private final AtomicBoolean updating = new AtomicBoolean();
     private final LongAdder indexed = new LongAdder();
     private final LongAdder scanned = new LongAdder();
@@ -136,6 +139,7 @@ public final class Catalog {
         this.parent = parent;
         this.limits = indexing.limits();
         this.queries = parent == null ? new AtomicInteger() : parent.queries;
+        this.lastTurn = parent == null ? new AtomicReference<>(Future.succeededFuture()) : parent.lastTurn;
         this.scans =
                 new Scans(vertx, table, limits.maxInstances() * INSTANCE_BYTES, parent == null ? null : parent.scans);
         this.voter = voter;
@@ -392,6 +396,32 @@ public final class Catalog {
             return query.apply(deadline);
         };
         return worker().executeBlocking(task, false).onComplete(done -> queries.decrementAndGet());
+    }
+
+    /**
+     * Lets requests start their queries one after the other, so that any number of them can wake up together. Unlike a query, a waiting
+     * request holds no data, and it can use the result of the one before it.
+     *
+     * @param start runs on the caller's event loop, at the latest after the time limit of a query
+     */
+    public Future<Void> inTurn(Runnable start) {
+        Promise<Void> ended = Promise.promise();
+        Future<Void> previous = lastTurn.getAndSet(ended.future());
+        Future<Void> turn = previous.isComplete()
+                ? previous
+                : VertxEventLoop.completeOn(
+                        vertx.getOrCreateContext(),
+                        new VertxEventLoop(vertx).withTimeout(Deadline.TIMEOUT_MS, previous));
+        return turn.otherwiseEmpty()
+                .<Void>map(none -> {
+                    start.run();
+                    return null;
+                })
+                .onComplete(started -> afterQueued().onComplete(drained -> ended.complete()));
+    }
+
+    private Future<Boolean> afterQueued() {
+        return queries.get() == 0 ? Future.succeededFuture(true) : worker().executeBlocking(() -> true, false);
     }
 
     /** The first task starts the thread. */

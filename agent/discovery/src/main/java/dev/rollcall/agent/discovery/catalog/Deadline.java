@@ -7,7 +7,8 @@ import java.util.concurrent.TimeUnit;
  * clock only occasionally.
  */
 final class Deadline implements Runnable {
-    private static final long TIMEOUT_S = 8;
+    static final long TIMEOUT_MS = 8_000;
+
     private static final int INTERVAL = 64;
 
     private final long startNanos = System.nanoTime();
@@ -15,9 +16,9 @@ final class Deadline implements Runnable {
 
     @Override
     public void run() {
-        if (calls++ % INTERVAL == 0 && System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(TIMEOUT_S)) {
-            throw new CatalogException(
-                    "the query took longer than " + TIMEOUT_S + " s: make the filter simpler, or try again later");
+        if (calls++ % INTERVAL == 0 && System.nanoTime() - startNanos > TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS)) {
+            throw new CatalogException("the query took longer than " + TIMEOUT_MS / 1_000
+                    + " s: make the filter simpler, or try again later");
         }
     }
 }

@@ -8,15 +8,27 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/**
- * A service in a list of Eureka's API.
- *
- * @param service its label
- * @param name in upper case
- */
-record Application(String service, String name, List<Listed> instances) {
+/** A service in a list of Eureka's API. Thread-safe. */
+final class Application {
+    private final String service;
+    private final String name;
+    private final List<Listed> instances;
+    private volatile @Nullable Set<String> vips;
+
+    /**
+     * @param service its label
+     * @param name in upper case
+     */
+    Application(String service, String name, List<Listed> instances) {
+        this.service = service;
+        this.name = name;
+        this.instances = instances;
+    }
 
     /** Translates a service, with the instances of other sites while it fails over. */
     static Application of(ServiceView whole) {
@@ -42,6 +54,30 @@ record Application(String service, String name, List<Listed> instances) {
                                     Listed.Action.ADDED));
         }
         return new Application(whole.name(), whole.registeredName().toUpperCase(Locale.ROOT), listed);
+    }
+
+    String service() {
+        return service;
+    }
+
+    String name() {
+        return name;
+    }
+
+    List<Listed> instances() {
+        return instances;
+    }
+
+    /** Whether any client can see this virtual address at one of the instances. Only the first call reads them. */
+    boolean mayHaveVip(String vip) {
+        Set<String> known = vips;
+        if (known == null) {
+            known = instances.stream()
+                    .flatMap(one -> InstanceInfo.of(one.instance()).possibleVips())
+                    .collect(Collectors.toUnmodifiableSet());
+            vips = known;
+        }
+        return known.contains(vip);
     }
 
     Application only(Predicate<Listed> wanted) {

@@ -305,6 +305,11 @@ final class InstanceInfo {
         return List.of(fields.getString(VIPS.get(secure ? 1 : 0)).split(",", -1));
     }
 
+    /** Returns the virtual addresses of both kinds, also those of {@link #withoutForeignVips}. */
+    Stream<String> possibleVips() {
+        return Stream.of(vips(false), vips(true), List.of(app.split(",", -1))).flatMap(List::stream);
+    }
+
     /** Whether a virtual address could be the name of another service. */
     boolean hasForeignVip() {
         return Stream.concat(vips(false).stream(), vips(true).stream())

@@ -105,11 +105,16 @@ final class Reads {
 
     void vip(RoutingContext context, String vip, boolean secure) {
         boolean ownNamesOnly = encodingOf(context).ownNamesOnly();
-        withMatches(context, one -> one.info(ownNamesOnly).vips(secure).contains(vip), found -> send(context, found));
+        Predicate<Listed> wanted = one -> one.info(ownNamesOnly).vips(secure).contains(vip);
+        withMatches(context, application -> application.mayHaveVip(vip), wanted, found -> send(context, found));
     }
 
     void instance(RoutingContext context, String id) {
-        withMatches(context, one -> one.id().equals(id), found -> sendInstance(context, found.applications()));
+        withMatches(
+                context,
+                application -> true,
+                one -> one.id().equals(id),
+                found -> sendInstance(context, found.applications()));
     }
 
     void application(RoutingContext context, String name) {
@@ -155,12 +160,16 @@ final class Reads {
     }
 
     private void withMatches(
-            RoutingContext context, Predicate<Listed> wanted, Function<ApplicationListing, Future<Void>> respond) {
+            RoutingContext context,
+            Predicate<Application> candidates,
+            Predicate<Listed> wanted,
+            Function<ApplicationListing, Future<Void>> respond) {
         withAll(
                 context,
                 all -> catalog.run(deadline -> ApplicationListing.of(
                                 all.listing().version(),
                                 all.listing().applications().stream()
+                                        .filter(candidates)
                                         .map(one -> one.only(wanted))
                                         .toList()))
                         .compose(respond));

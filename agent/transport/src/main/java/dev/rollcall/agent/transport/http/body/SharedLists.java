@@ -60,6 +60,13 @@ public final class SharedLists {
         return complete ? parts.iterator() : joined(parts.iterator(), rest);
     }
 
+    /** Returns the parts of a list if {@link #get} would not encode it; otherwise null. */
+    public synchronized @Nullable Iterator<Buffer> find(String query, Object state) {
+        Encoded known = lists.get(query);
+        List<Buffer> parts = known != null && known.state().get() == state ? known.parts() : null;
+        return parts == null ? null : parts.iterator();
+    }
+
     private void put(String query, Encoded encoded) {
         Encoded before = lists.put(query, encoded);
         bytes += encoded.bytes() - (before == null ? 0 : before.bytes());

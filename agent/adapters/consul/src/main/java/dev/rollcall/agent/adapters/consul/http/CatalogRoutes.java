@@ -222,17 +222,10 @@ record CatalogRoutes(
             byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
                 Supplier<Stream<T>> entries =
                         () -> content.apply(view, () -> nearFirst(context, view).map(entry -> entry.with(read)));
-                if (TableQueries.hasFilter(context)) {
-                    TableQueries.read(context, queries.matching(context, elements, entries.get()), some -> {
-                        Stream<T> shown = split.apply(view, some::stream);
-                        queries.send(context, TableQueries.format(context, elements), shown);
-                    });
-                } else {
-                    if (!CheckDefinitions.areIn(view)) {
-                        queries.allowCaching(context, found);
-                    }
-                    queries.list(context, read.isEmpty() ? view : read, elements, () -> split.apply(view, entries));
+                if (!CheckDefinitions.areIn(view)) {
+                    queries.allowCaching(context, found);
                 }
+                queries.list(context, read.isEmpty() ? view : read, elements, entries, some -> split.apply(view, some));
             });
         });
     }

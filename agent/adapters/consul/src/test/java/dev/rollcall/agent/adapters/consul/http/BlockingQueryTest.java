@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.adapters.consul.http.ConsulFixture.Response;
+import dev.rollcall.agent.adapters.consul.http.request.BlockingQueries;
+import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.transport.http.Http2RequestCount;
 import dev.rollcall.client.fixture.Await;
 import dev.rollcall.registry.model.AgentIdentity;
@@ -17,19 +19,23 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BlockingQueryTest {
     private static final String ORDERS = "/v1/health/service/orders";
     private static final String SERVICES = "/v1/catalog/services";
 
-    private final ConsulFixture agent = new ConsulFixture(List.of(), true);
+    private ConsulFixture agent = new ConsulFixture(List.of(), true);
 
     @AfterEach
     void close() {
@@ -59,6 +65,32 @@ class BlockingQueryTest {
         assertEquals(2, response.array().size());
         assertTrue(response.index() > 1);
         assertEquals(0, agent.blockingQueries.waiting());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void answersAllFilteredQueriesThatOneChangeWakes(boolean equal) {
+        agent.close();
+        agent = new ConsulFixture(List.of(), true, false, BlockingQueries.MAX);
+        agent.put("orders", "o1", Status.PASSING);
+        long index = agent.get(ORDERS).index();
+        List<Future<Response>> responses = new ArrayList<>();
+        for (int i = 0; i < 3 * Catalog.MAX_QUERIES; i++) {
+            String filter = URLEncoder.encode("Service.ID != o" + (equal ? 1 : i), StandardCharsets.UTF_8);
+            responses.add(agent.send(HttpMethod.GET, ORDERS + "?wait=1m&index=" + index + "&filter=" + filter, ""));
+        }
+        Await.until("the queries wait", () -> agent.blockingQueries.waiting() == responses.size());
+        CompletableFuture<Boolean> slowQuery = new CompletableFuture<>();
+        Future<Boolean> slow = agent.catalog.run(deadline -> slowQuery.join());
+        agent.put("orders", "o2", Status.PASSING);
+        Await.until("the queries are awake", () -> agent.blockingQueries.waiting() == 0);
+        slowQuery.complete(true);
+        Await.value(slow);
+        for (int i = 0; i < responses.size(); i++) {
+            Response response = Await.value(responses.get(i));
+            assertEquals(200, response.status(), response.body()::toString);
+            assertEquals(equal || i == 1 || i == 2 ? 1 : 2, response.array().size());
+        }
     }
 
     @Test

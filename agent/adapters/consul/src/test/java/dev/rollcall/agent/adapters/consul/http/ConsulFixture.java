@@ -47,6 +47,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -69,10 +70,10 @@ final class ConsulFixture implements AutoCloseable {
     final Registry registry;
     final ConsulRoutes routes;
     final HttpServer server;
-    final BlockingQueries blockingQueries = new BlockingQueries(MAX_WAITING);
-    private final Catalog catalog;
+    final BlockingQueries blockingQueries;
+    final Catalog catalog;
     private final KeyValue store;
-    private final HttpClient client = vertx.createHttpClient();
+    private final HttpClient client = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(1_000));
 
     record Response(int status, MultiMap headers, Buffer body) {
         JsonObject object() {
@@ -102,6 +103,11 @@ final class ConsulFixture implements AutoCloseable {
     }
 
     ConsulFixture(List<ServiceDefinition> configured, boolean withFaults, boolean usedOnly) {
+        this(configured, withFaults, usedOnly, MAX_WAITING);
+    }
+
+    ConsulFixture(List<ServiceDefinition> configured, boolean withFaults, boolean usedOnly, int maxWaiting) {
+        blockingQueries = new BlockingQueries(maxWaiting);
         store = withFaults ? faulty : new EtcdKeyValue(new EtcdClient(vertx, backend));
         registry = Registry.create(
                 new VertxEventLoop(vertx),

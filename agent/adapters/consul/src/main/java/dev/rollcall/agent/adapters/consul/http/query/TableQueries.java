@@ -44,9 +44,9 @@ public record TableQueries(
      */
     private static final long UNKNOWN_INDEX_WAIT_MS = 1_000;
 
-    /** Parameters that change the content of an unfiltered response. */
+    /** Parameters that change the content of a response. */
     private static final List<String> CONTENT_PARAMETERS =
-            List.of("passing", "tag", "node-meta", "near", "pretty", "dc");
+            List.of("passing", "tag", "node-meta", "near", "pretty", "dc", "filter");
 
     /** Parameters with which a response may be cached. Others wait, or ask the store. */
     private static final Set<String> CACHED_PARAMETERS =
@@ -76,11 +76,29 @@ public record TableQueries(
 
     /** Sends a JSON array after {@link #await}; see {@link #sendShared} for the state. */
     public <T> void list(RoutingContext context, Object state, Elements<T> elements, Supplier<Stream<T>> content) {
-        ListResponses.Format<T> format = format(context, elements);
+        list(context, state, elements, content, Supplier::get);
+    }
+
+    /** @param shown turns the elements that match the filter into those of the response */
+    public <T> void list(
+            RoutingContext context,
+            Object state,
+            Elements<T> elements,
+            Supplier<Stream<T>> content,
+            Function<Supplier<Stream<T>>, Stream<T>> shown) {
+        Consumer<Supplier<Stream<T>>> share = selected -> sendShared(
+                context,
+                state,
+                () -> format(context, elements).parts(shown.apply(selected).iterator()));
         if (!hasFilter(context)) {
-            sendShared(context, state, () -> format.parts(content.get().iterator()));
+            share.accept(content);
+            return;
+        }
+        Iterator<Buffer> known = SharedLists.OF_PROCESS.find(sharedKey(context), state);
+        if (known != null) {
+            send(context, known);
         } else {
-            sendMatching(context, elements, format, content.get());
+            read(context, matching(context, elements, content.get()), some -> share.accept(some::stream));
         }
     }
 
@@ -116,15 +134,25 @@ public record TableQueries(
      * @param state see {@link SharedLists#get}
      */
     public void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
+        send(context, SharedLists.OF_PROCESS.get(sharedKey(context), state, encode));
+    }
+
+    private String sharedKey(RoutingContext context) {
         StringBuilder query = new StringBuilder(lookup.directory().own())
                 .append(context.request().path());
         var parameters = context.request().params();
         for (String name : CONTENT_PARAMETERS) {
             if (parameters.contains(name)) {
-                query.append('\n').append(name).append(parameters.getAll(name));
+                parameters
+                        .getAll(name)
+                        .forEach(value -> query.append('\n')
+                                .append(name)
+                                .append(value.length())
+                                .append(':')
+                                .append(value));
             }
         }
-        send(context, SharedLists.OF_PROCESS.get(query.toString(), state, encode));
+        return query.toString();
     }
 
     /** Allows caching the response with a current list of this site, after {@link #await}; see {@link CachedLookups}. */
@@ -223,6 +251,15 @@ public record TableQueries(
     }
 
     private <S extends Lookup.Result> void respond(
+            RoutingContext context, Topic<S> topic, long known, Consumer<S> respond) {
+        if (hasFilter(context)) {
+            catalog.inTurn(() -> respondNow(context, topic, known, respond)).onFailure(context::fail);
+        } else {
+            respondNow(context, topic, known, respond);
+        }
+    }
+
+    private <S extends Lookup.Result> void respondNow(
             RoutingContext context, Topic<S> topic, long known, Consumer<S> respond) {
         boolean confirm = context.request().params().contains("consistent") && lookup.freshness() == Freshness.CURRENT;
         Future<Void> confirmed =
