@@ -25,9 +25,10 @@ class BenchIsolatedIT {
 
     @Test
     void measuresLookupsAndRegistrations(@TempDir Path directory) throws Exception {
-        Program.assume("wrk");
+        List.of("wrk", "h2load").forEach(Program::assume);
         String table = BenchIT.runWithOwnServers(directory, "nacos", "--rounds=1", "--seconds=1");
-        assertEquals(11, count(table, "\\| [^|]+ \\| [1-9][\\d,]* \\|"), table);
+        assertEquals(8, count(table, "\\| [^|]+: per s \\| [1-9][\\d,]* \\|"), table);
+        assertEquals(2, count(table, "\\| [^|]+ MiB \\| [1-9][\\d,]* \\|"), table);
     }
 
     @Test

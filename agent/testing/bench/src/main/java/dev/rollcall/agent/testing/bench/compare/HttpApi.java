@@ -40,10 +40,11 @@ record HttpApi(StoreEndpoint endpoint, Duration timeout) {
         send("PUT", path, "application/json", json);
     }
 
-    void send(String method, String path, String type, String body) throws IOException {
+    /** Returns the body of the response. */
+    String send(String method, String path, String type, String body) throws IOException {
         HttpCall call = new HttpCall(HTTP, endpoint, path, timeout);
         call.send(method, type, body.getBytes(StandardCharsets.UTF_8));
-        read(call, path);
+        return read(call, path).body();
     }
 
     private static Response read(HttpCall call, String path) throws IOException {

@@ -1,87 +1,84 @@
 package dev.rollcall.agent.testing.bench.compare;
 
-import dev.rollcall.agent.cli.CommandException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares one voter with one server of r-nacos, each over its own HTTP API. */
+/**
+ * Compares one voter with one server of r-nacos, each over its own HTTP API. Each round has a new server, because r-nacos is still busy
+ * long after a burst of registrations.
+ */
 @Command(
         name = "nacos",
         description =
-                "Compares registrations, lookups and memory of one voter with r-nacos. It needs wrk, ip and user namespaces.",
+                "Compares lookups, registrations and memory of one voter with r-nacos. It needs wrk, h2load, ip and user namespaces.",
         footer = {"", "Example: rollcall bench nacos --rnacos ~/.cargo/bin/rnacos"})
 public final class NacosBenchmark extends ServersCommand {
-    private static final String HOST = "127.0.0.1";
-    private static final int SERVICES = 60;
-    private static final int REPLICAS = 5;
-    private static final int MAX_CLIENTS = 16;
-    private static final int REST_SECONDS = 15;
-    private static final Poll START = new Poll(60, 200);
+    private static final int READERS = 32;
+    private static final List<Integer> WRITERS = List.of(1, 16, 100);
+    private static final int AFTERWARDS_SECONDS = 2;
+    private static final int INSTANCES_AT_REST = 300;
 
-    // Scripts for wrk, which gets the path without the number of the service.
-    private static final String IN_TURN = """
-            local requests, sent = {}, 0
-            function init() for number = 0, %d do requests[number] = wrk.format(nil, wrk.path .. number) end end
-            function request() sent = sent + 1; return requests[sent %% %d] end
-            """.formatted(SERVICES - 1, SERVICES);
-    private static final String ALL_DIFFERENT = """
+    private static final String VARYING_HEADER = """
             local head, sent = nil, 0
-            function init() head = wrk.format(nil, wrk.path .. 0):sub(1, -3) end
+            function init() head = wrk.format():sub(1, -3) end
             function request() sent = sent + 1; return head .. "X-Count: " .. sent .. "\\r\\n\\r\\n" end
             """;
+    /** Writes 500 instances of 100 services in turn, each time with other metadata. An agent has at most 1,000 instances. */
+    private static final String REGISTRATIONS = """
+            local sent = 0
+            function request()
+              sent = sent + 1
+              local id = sent %% 500
+              local values = {service = "s" .. id %% 100, id = id, version = sent,
+                              address = "127.1." .. math.floor(id / 250) .. "." .. (id %% 250 + 1)}
+              local function fill(text) return (text:gsub("<(%%a+)>", values)) end
+              return wrk.format("%s", fill([[%s]]), {["Content-Type"] = "%s"}, fill([[%s]]))
+            end
+            """;
+
+    private enum Requests {
+        VARYING,
+        REPEATED,
+        HTTP_2
+    }
+
+    private record Lookups(String what, int instances, boolean withToken, Requests requests) {}
+
+    private static final List<Lookups> LOOKUPS = List.of(
+            new Lookups("5 instances", 5, false, Requests.VARYING),
+            new Lookups("5 instances, with a token", 5, true, Requests.VARYING),
+            new Lookups("500 instances", 500, false, Requests.VARYING),
+            new Lookups("5 instances, the same request", 5, false, Requests.REPEATED),
+            new Lookups("5 instances, over HTTP/2", 5, false, Requests.HTTP_2));
 
     @Option(names = "--rnacos", paramLabel = "PATH", description = "the executable of r-nacos (default: Rollcall only)")
     private @Nullable Path rnacos;
 
-    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load of lookups" + DEFAULT)
-    private int rounds = 5;
+    @Option(names = "--rounds", paramLabel = "N", description = "rounds of each load" + DEFAULT)
+    private int rounds = 3;
 
     @Option(names = "--seconds", paramLabel = "S", description = "duration of a round" + DEFAULT)
     private int seconds = 4;
 
-    /** @param lookup the path of the healthy instances, without the name of the service at its end */
-    private record Server(Product product, int port, String lookup) {
-        String name() {
-            return product.name();
-        }
+    @Option(
+            names = "--warm-up",
+            paramLabel = "S",
+            description = "seconds of lookups before each round of them" + DEFAULT)
+    private int warmUp = 1;
 
-        /** Registers an instance without health checks. Rollcall syncs each one to its disk. */
-        void register(String service, String address, boolean persistent) throws IOException {
-            HttpApi api = new HttpApi(HOST, port);
-            if (product.isRollcall()) {
-                api.put(
-                        lookup + service + "/instances/" + service + "-" + address.replace('.', '-'),
-                        "{\"address\":\"" + address + "\",\"port\":8080,\"checks\":[]}");
-            } else {
-                String form = "serviceName=" + service + "&ip=" + address + "&port=8080&ephemeral=" + !persistent;
-                api.send("POST", "/nacos/v1/ns/instance", "application/x-www-form-urlencoded", form);
-            }
-        }
-
-        boolean acceptsRegistration() {
-            try {
-                register("start", HOST, true);
-                return true;
-            } catch (IOException notYet) {
-                return false;
-            }
-        }
+    private interface Load {
+        HttpGenerator.Result run(int seconds) throws IOException, InterruptedException;
     }
 
     @Override
     void validate() {
-        refuseIf(rounds < 1 || seconds < 1, "--rounds and --seconds must be at least 1");
+        refuseIf(rounds < 1 || seconds < 1 || warmUp < 1, "--rounds, --seconds and --warm-up must be at least 1");
     }
 
     /** r-nacos listens on all interfaces. */
@@ -92,111 +89,91 @@ public final class NacosBenchmark extends ServersCommand {
 
     @Override
     void run(Path rollcall, Path directory) throws IOException, InterruptedException {
-        // By default, the JDK keeps five connections to a server.
-        System.setProperty("http.maxConnections", Integer.toString(MAX_CLIENTS));
-        List<String> flags =
-                List.of("--data-dir=" + directory.resolve("voter"), "--listen-client-urls=" + Ports.url(2379));
-        List<Server> servers = new ArrayList<>();
-        servers.add(new Server(Product.rollcall(rollcall).with(flags), 2379, "/v1/services/"));
+        List<Product> products = new ArrayList<>(List.of(Product.rollcall(rollcall)));
         if (rnacos != null) {
-            servers.add(nacos(rnacos, directory));
+            products.add(new Product(RegistryServer.NACOS, List.of(Product.executable(rnacos, "--rnacos"))));
         }
-        MedianTable table = MedianTable.of(servers.stream().map(Server::product).toList());
-        try (Processes processes = new Processes(directory)) {
-            for (Server server : servers) {
-                processes.start(server.name(), server.product().command());
-                processes.await(server.name(), START, "ready", server::acceptsRegistration);
-            }
-            register(servers, table, "first", 1, false, "one after the other, ephemeral at r-nacos");
-            register(servers, table, "second", 1, true, "one after the other, persistent");
-            register(servers, table, "third", MAX_CLIENTS, true, "from " + MAX_CLIENTS + " clients, persistent");
-            Map<String, String> scripts = new LinkedHashMap<>();
-            scripts.put("of one service", "wrk.path = wrk.path .. 0");
-            scripts.put("of " + SERVICES + " services in turn", IN_TURN);
-            scripts.put("with a header that differs in each request", ALL_DIFFERENT);
-            for (Map.Entry<String, String> load : scripts.entrySet()) {
-                log("lookups " + load.getKey());
-                Path script = Files.writeString(directory.resolve("load.lua"), load.getValue());
-                for (int round = 0; round < rounds; round++) {
-                    for (Server server : servers) {
-                        lookUp(server, processes.get(server.name()).pid(), script, directory, table, load.getKey());
+        MedianTable table = MedianTable.of(products);
+        for (int round = 1; round <= rounds; round++) {
+            log("round " + round + " of " + rounds);
+            for (Lookups lookups : LOOKUPS) {
+                for (Product product : products) {
+                    // r-nacos has no HTTP/2 without TLS.
+                    if (product.isRollcall() || lookups.requests() != Requests.HTTP_2) {
+                        lookUp(product, lookups, directory, table);
                     }
                 }
             }
-            TimeUnit.SECONDS.sleep(REST_SECONDS);
-            for (Server server : servers) {
-                long pid = processes.get(server.name()).pid();
-                table.add(server.name(), "private memory at rest, MiB", 0, ProcFiles.anonymousMib(pid));
-                table.add(server.name(), "resident memory at rest, MiB", 0, ProcFiles.residentMib(pid));
+            for (int writers : WRITERS) {
+                for (Product product : products) {
+                    register(product, writers, directory, table);
+                }
             }
+        }
+        for (Product product : products) {
+            rest(product, directory, table);
         }
         addTable(table);
     }
 
-    /** No line is logged for a request, and instances stay healthy without heartbeats and probes. */
-    private static Server nacos(Path program, Path directory) {
-        List<String> command = List.of(
-                "env",
-                "--chdir=" + directory,
-                "RUST_LOG=warn",
-                "RNACOS_DATA_DIR=" + directory.resolve("nacos").toAbsolutePath(),
-                "RNACOS_SDK_HOST=" + HOST,
-                "RNACOS_HTTP_PORT=8848",
-                "RNACOS_NAMING_HEALTH_TIMEOUT_SECOND=3600",
-                "RNACOS_NAMING_INSTANCE_TIMEOUT_SECOND=7200",
-                "RNACOS_NAMING_PERPETUAL_INSTANCE_PROBE_INTERVAL_SECOND=3600",
-                Product.executable(program, "--rnacos"));
-        return new Server(
-                new Product("r-nacos", command), 8848, "/nacos/v1/ns/instance/list?healthyOnly=true&serviceName=");
-    }
-
-    /** Registers the instances of all services with a prefix. */
-    private static void register(
-            List<Server> servers, MedianTable table, String prefix, int clients, boolean persistent, String what)
-            throws InterruptedException {
-        for (Server server : servers) {
-            try (LoadThreads workers = new LoadThreads(clients)) {
-                long startNanos = System.nanoTime();
-                List<Future<Integer>> registrations = IntStream.range(0, SERVICES * REPLICAS)
-                        .mapToObj(i -> workers.start(() -> {
-                            int service = i / REPLICAS;
-                            server.register(
-                                    prefix + service, "127.1." + service + "." + (i % REPLICAS + 1), persistent);
-                            return i;
-                        }))
-                        .toList();
-                for (Future<Integer> registration : registrations) {
-                    LoadThreads.await(registration);
-                }
-                double rate = registrations.size() * 1e9 / (System.nanoTime() - startNanos);
-                table.add(server.name(), "registrations " + what + ", per s", 0, rate);
-            }
-        }
-    }
-
-    private void lookUp(Server server, long pid, Path script, Path directory, MedianTable table, String what)
+    private void lookUp(Product product, Lookups lookups, Path directory, MedianTable table)
             throws IOException, InterruptedException {
-        String path = server.lookup() + "first";
-        for (int service = 0; service < SERVICES; service++) {
-            String list = new HttpApi(HOST, server.port()).get(path + service).body();
-            if (list.split("\"port\"", -1).length != REPLICAS + 1) {
-                throw new CommandException(server.name() + " does not list " + REPLICAS + " instances: " + list);
-            }
+        try (RegistryServer server = new RegistryServer(product, directory, lookups.withToken())) {
+            server.start(lookups.instances());
+            Load load = duration -> {
+                HttpGenerator generator = new HttpGenerator(directory, READERS, duration);
+                return switch (lookups.requests()) {
+                    case VARYING -> generator.http1(server.lookupUrl(), server.headers(), VARYING_HEADER);
+                    case REPEATED -> generator.http1(server.lookupUrl(), server.headers(), "");
+                    case HTTP_2 -> generator.http2(server.lookupUrl(), server.headers());
+                };
+            };
+            load.run(warmUp);
+            measure(product, server, load, "lookups of " + lookups.what(), table);
         }
-        double cpuUs = ProcFiles.cpuUs(pid);
-        String url = Ports.url(server.port()) + path;
-        String report = ServerProcess.run(
-                List.of("wrk", "--threads=1", "--connections=32", "--duration=" + seconds, "--script=" + script, url),
-                directory);
-        if (report.contains("Non-2xx") || report.contains("Socket errors")) {
-            throw new CommandException("lookups at " + server.name() + " have failed:\n" + report);
+    }
+
+    private void register(Product product, int writers, Path directory, MedianTable table)
+            throws IOException, InterruptedException {
+        try (RegistryServer server = new RegistryServer(product, directory, false)) {
+            server.start(1);
+            RegistryServer.Registration request = server.registration();
+            String script = REGISTRATIONS.formatted(request.method(), request.path(), request.type(), request.body());
+            String what = "registrations from " + writers + (writers == 1 ? " client" : " clients");
+            measure(
+                    product,
+                    server,
+                    duration -> new HttpGenerator(directory, writers, duration).http1(server.url(), List.of(), script),
+                    what,
+                    table);
+            double beforeUs = ProcFiles.cpuUs(server.pid());
+            TimeUnit.SECONDS.sleep(AFTERWARDS_SECONDS);
+            double cores = (ProcFiles.cpuUs(server.pid()) - beforeUs) / 1e6 / AFTERWARDS_SECONDS;
+            table.add(
+                    product.name(),
+                    what + ": cores of the server in the " + AFTERWARDS_SECONDS + " s afterwards",
+                    2,
+                    cores);
         }
-        double eachUs = (ProcFiles.cpuUs(pid) - cpuUs) / ServerProcess.number(report, "(\\d+) requests in");
-        table.add(
-                server.name(),
-                "lookups " + what + ", per s",
-                0,
-                ServerProcess.number(report, "Requests/sec:\\s+([\\d.]+)"));
-        table.add(server.name(), "CPU for a lookup " + what + ", us", 0, eachUs);
+    }
+
+    private void measure(Product product, RegistryServer server, Load load, String what, MedianTable table)
+            throws IOException, InterruptedException {
+        double beforeUs = ProcFiles.cpuUs(server.pid());
+        HttpGenerator.Result result = load.run(seconds);
+        double usedUs = ProcFiles.cpuUs(server.pid()) - beforeUs;
+        table.add(product.name(), what + ": per s", 0, result.perSecond());
+        table.add(product.name(), what + ": CPU for each, us", 0, usedUs / result.requests());
+        table.add(product.name(), what + ": cores of the server", 2, usedUs / 1e6 / seconds);
+        table.add(product.name(), what + ": cores of the generator", 2, result.cores());
+    }
+
+    private void rest(Product product, Path directory, MedianTable table) throws IOException, InterruptedException {
+        try (RegistryServer server = new RegistryServer(product, directory, false)) {
+            server.start(INSTANCES_AT_REST);
+            TimeUnit.SECONDS.sleep(seconds);
+            table.add(product.name(), "private memory at rest, MiB", 0, ProcFiles.anonymousMib(server.pid()));
+            table.add(product.name(), "resident memory at rest, MiB", 0, ProcFiles.residentMib(server.pid()));
+        }
     }
 }

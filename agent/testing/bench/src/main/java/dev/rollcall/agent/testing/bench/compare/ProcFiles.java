@@ -12,17 +12,27 @@ final class ProcFiles {
     private static final double US_PER_TICK = 10_000;
 
     private static final int USER_TIME = 11;
-    private static final int SYSTEM_TIME = 12;
+    private static final int CHILDREN_USER_TIME = 13;
     private static final double KIB_PER_MB = 1e6 / 1024;
 
     private ProcFiles() {}
 
     /** User and system time of all threads, in microseconds. */
     static double cpuUs(long pid) {
+        return cpuUs(pid, USER_TIME);
+    }
+
+    /** The same for all processes that this one has started, and that have ended. */
+    static double endedChildrenCpuUs() {
+        return cpuUs(ProcessHandle.current().pid(), CHILDREN_USER_TIME);
+    }
+
+    /** The system time follows the user time. */
+    private static double cpuUs(long pid, int userTime) {
         String stat = read(pid, "stat");
         // The second field, the name in parentheses, can contain spaces and parentheses.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-        return (Long.parseLong(fields[USER_TIME]) + Long.parseLong(fields[SYSTEM_TIME])) * US_PER_TICK;
+        return (Long.parseLong(fields[userTime]) + Long.parseLong(fields[userTime + 1])) * US_PER_TICK;
     }
 
     /** Resident memory in MB of 1,000,000 bytes. */
