@@ -169,6 +169,11 @@ public final class Consensus implements RaftPort, SerialExecutor.Work, Transport
     }
 
     @Override
+    public long commitIndex() {
+        return status().commit();
+    }
+
+    @Override
     public boolean awaitsHeartbeat() {
         return driver().awaitsHeartbeat();
     }

@@ -22,6 +22,9 @@ public interface RaftPort {
         return false;
     }
 
+    /** The commit index after the last flush. Raft thread only. */
+    long commitIndex();
+
     /** Proposes one command. Raft thread only. */
     ProposeResult propose(byte[] command);
 

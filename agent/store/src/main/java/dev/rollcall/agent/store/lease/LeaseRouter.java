@@ -67,6 +67,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     private final CompletionBatch responses = new CompletionBatch();
     private long lastBatch;
     private volatile Consumer<Map<Long, Boolean>> onNotices = notices -> {};
+    private volatile long leaderCommit = LeaseRenewalResult.UNKNOWN_COMMIT;
     private volatile boolean stopped;
 
     public LeaseRouter(
@@ -99,6 +100,11 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     @Override
     public Future<Long> renewPeriodic(long leaseId) {
         return send(new Request(Kind.RENEW, leaseId), true);
+    }
+
+    @Override
+    public long leaderCommit() {
+        return leaderCommit;
     }
 
     @Override
@@ -176,7 +182,8 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
         LeaseRenewalBatch message = new LeaseRenewalBatch(
                 id,
                 requests.stream().map(PendingRequest::request).toList(),
-                !requests.isEmpty() && requests.stream().allMatch(PendingRequest::periodic));
+                !requests.isEmpty() && requests.stream().allMatch(PendingRequest::periodic),
+                true);
         if (now.role() == Role.LEADER) {
             batches.put(id, batch);
             processAsLeader(now.term(), message, result -> raft.post(() -> resultReceived(result)));
@@ -207,7 +214,9 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
     /** Confirms leadership with a new ReadIndex round, then processes the batch. */
     private void processAsLeader(long term, LeaseRenewalBatch batch, Consumer<LeaseRenewalResult> responder) {
         long deadlineNanos = runtime.nanoTime() + BATCH_TIMEOUT_NANOS;
-        Consumer<CompletionBatch> confirmed = out -> leader.process(term, batch, responder);
+        long commit = batch.wantsCommit() ? raft.commitIndex() : LeaseRenewalResult.UNKNOWN_COMMIT;
+        Consumer<CompletionBatch> confirmed =
+                out -> leader.process(term, batch, result -> responder.accept(result.withCommit(commit)));
         Runnable failed = () -> responder.accept(LeaseRenewalResult.notLeader(batch));
         if (batch.periodic()) {
             reads.confirmLater(deadlineNanos, confirmed, failed);
@@ -226,6 +235,7 @@ public final class LeaseRouter implements LeaseClock, RaftComponent {
             retries.addAll(batch.requests());
             return;
         }
+        leaderCommit = result.commit();
         pendingCount.addAndGet(-batch.requests().size());
         for (int i = 0; i < result.seconds().length; i++) {
             PendingRequest request = batch.requests().get(i);

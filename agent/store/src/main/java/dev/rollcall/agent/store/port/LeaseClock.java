@@ -16,8 +16,11 @@ public interface LeaseClock {
      */
     Future<Long> renew(long leaseId);
 
-    /** Like {@link #renew}, for a renewal that a timer has caused. If these are frequent, it waits up to 50 ms for others. */
+    /** Like {@link #renew}, for a renewal that a timer has caused. It may wait for others, and for the leader's next heartbeat. */
     Future<Long> renewPeriodic(long leaseId);
+
+    /** Returns the commit index that the leader had when it got the last completed request. That of a lagging member itself is lower. */
+    long leaderCommit();
 
     /**
      * Completes with the remaining seconds of a lease, rounded down; negative while its expiry is being committed,

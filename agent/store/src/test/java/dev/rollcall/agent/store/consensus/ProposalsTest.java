@@ -47,6 +47,11 @@ class ProposalsTest {
 
     private final RaftPort raft = new RaftPort() {
         @Override
+        public long commitIndex() {
+            return 0;
+        }
+
+        @Override
         public void post(Runnable task) {
             task.run();
         }

@@ -20,6 +20,11 @@ public final class ScriptedRaft implements RaftPort {
     }
 
     @Override
+    public long commitIndex() {
+        return 9;
+    }
+
+    @Override
     public void post(Runnable task) {
         task.run();
     }

@@ -97,6 +97,7 @@ public final class FakeMember extends IdleMemberInfo
     public final Queue<String> requestTimes = new ConcurrentLinkedQueue<>();
     public final Queue<String> responseTimes = new ConcurrentLinkedQueue<>();
     public volatile long commitAhead;
+    public volatile long leaderAhead;
     public volatile long dbSizeBytes = 4096;
     public volatile long dbSizeInUseBytes = 2048;
     public volatile long quotaBytes = 2L << 30;
@@ -344,6 +345,11 @@ public final class FakeMember extends IdleMemberInfo
     @Override
     public Future<Long> renewPeriodic(long leaseId) {
         return renew(leaseId);
+    }
+
+    @Override
+    public long leaderCommit() {
+        return state.applied() + leaderAhead;
     }
 
     @Override

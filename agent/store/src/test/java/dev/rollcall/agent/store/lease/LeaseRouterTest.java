@@ -78,6 +78,21 @@ class LeaseRouterTest {
     }
 
     @Test
+    void learnsTheCommitIndexOfALeaderThatTellsIt() {
+        for (long commit : List.of(70L, LeaseRenewalResult.UNKNOWN_COMMIT)) {
+            Future<Long> renewed = router.renewPeriodic(5);
+            router.beforeFlush();
+            LeaseRenewalBatch batch = sent.get(sent.size() - 1);
+            assertTrue(batch.wantsCommit());
+            byte[] result = new LeaseRenewalResult(batch.batchId(), true, new long[] {10}, commit).encode();
+            router.resultReceived(LeaseRenewalResult.decode(Buffer.buffer(result)));
+            router.beforeFlush();
+            assertEquals(10, renewed.result());
+            assertEquals(commit, router.leaderCommit());
+        }
+    }
+
+    @Test
     void retriesIfReceiverIsNotLeader() {
         Future<Long> renewed = router.renew(5);
         router.beforeFlush();

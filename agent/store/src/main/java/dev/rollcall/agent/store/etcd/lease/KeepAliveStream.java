@@ -31,10 +31,10 @@ public final class KeepAliveStream extends ServedStream {
     /**
      * A pending renewal. Its header is created before the renewal starts, so that its revision is never too high.
      *
-     * @param committed the commit index when it arrived
+     *
      * @param ttl completes on the event loop of the stream
      */
-    private record Renewal(ResponseHeader header, long leaseId, long committed, Future<Long> ttl) {}
+    private record Renewal(ResponseHeader header, long leaseId, Future<Long> ttl) {}
 
     private final SharedComponents shared;
     private final CallContext context;
@@ -75,10 +75,10 @@ public final class KeepAliveStream extends ServedStream {
             throw EtcdError.TOO_MANY_REQUESTS.exception();
         }
         ResponseHeader header = shared.headers().at(shared.store().kv().revision());
-        long committed = info.commitIndex();
+
         boolean periodic = shared.runtime().nanoTime() - activeNanos >= PAUSE_NANOS;
         Future<Long> ttl = periodic ? clock.renewPeriodic(id) : clock.renew(id);
-        pending.add(new Renewal(header, id, committed, ttl));
+        pending.add(new Renewal(header, id, ttl));
         ttl.onComplete(done -> {
             activeNanos = shared.runtime().nanoTime();
             sendResponses();
@@ -110,7 +110,7 @@ public final class KeepAliveStream extends ServedStream {
                     .setID(renewal.leaseId)
                     .setTTL(ttl.result())
                     .build();
-            boolean current = info.appliedIndex() >= renewal.committed && info.storeId() != 0;
+            boolean current = info.appliedIndex() >= clock.leaderCommit() && info.storeId() != 0;
             MessageLite response = ofAgent
                     ? KeepLeasesResponse.newBuilder()
                             .setRenewal(body)

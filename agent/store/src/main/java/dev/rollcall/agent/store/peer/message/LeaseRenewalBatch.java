@@ -12,15 +12,18 @@ import java.util.Map;
  * @param batchId chosen by the sender, repeated in the result
  * @param requests requests in order. A batch without any says that agents wait at the sender
  * @param periodic whether it has only renewals in the background, which may wait for the leader's next heartbeat
+ * @param wantsCommit whether the result has to have the leader's commit index
  */
-public record LeaseRenewalBatch(long batchId, List<Request> requests, boolean periodic) {
+public record LeaseRenewalBatch(long batchId, List<Request> requests, boolean periodic, boolean wantsCommit) {
     /** Limit of requests in a batch. */
     public static final int MAX = 4_096;
 
+    private static final int PERIODIC = 1;
+    private static final int WANTS_COMMIT = 2;
     private static final List<Kind> KINDS = List.of(Kind.values());
 
     public LeaseRenewalBatch(long batchId, List<Request> requests) {
-        this(batchId, requests, false);
+        this(batchId, requests, false, false);
     }
 
     /** What a request is about. The positions are part of the wire format. */
@@ -57,13 +60,14 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests, boolean pe
         return missingByLease;
     }
 
-    /** The id, nine bytes for each request, and a last byte only if it is periodic. */
+    /** The id, nine bytes for each request, and a byte of flags, whose absence means none. */
     public byte[] encode() {
         Buffer out = Buffer.buffer(9 + 9 * requests.size()).appendLong(batchId);
         for (Request request : requests) {
             out.appendByte((byte) KINDS.indexOf(request.kind())).appendLong(request.leaseId());
         }
-        return (periodic ? out.appendByte((byte) 1) : out).getBytes();
+        return out.appendByte((byte) ((periodic ? PERIODIC : 0) | (wantsCommit ? WANTS_COMMIT : 0)))
+                .getBytes();
     }
 
     /** Reads what {@link #encode} wrote. */
@@ -73,6 +77,7 @@ public record LeaseRenewalBatch(long batchId, List<Request> requests, boolean pe
             int code = in.getUnsignedByte(at);
             requests.add(new Request(code < KINDS.size() ? KINDS.get(code) : Kind.REMAINING, in.getLong(at + 1)));
         }
-        return new LeaseRenewalBatch(in.getLong(0), requests, in.length() > 8 + 9 * requests.size());
+        int flags = in.length() > 8 + 9 * requests.size() ? in.getByte(in.length() - 1) : 0;
+        return new LeaseRenewalBatch(in.getLong(0), requests, (flags & PERIODIC) != 0, (flags & WANTS_COMMIT) != 0);
     }
 }

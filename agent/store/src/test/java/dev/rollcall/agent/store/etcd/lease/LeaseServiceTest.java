@@ -242,7 +242,7 @@ class LeaseServiceTest {
         KeepLeasesResponse renewed = MemberBackendFixture.parse(sink.next(), KeepLeasesResponse.getDefaultInstance());
         assertEquals(10, renewed.getRenewal().getTTL());
         assertTrue(renewed.getCurrent());
-        local.member.commitAhead = 1;
+        local.member.leaderAhead = 1;
         local.send(stream, keepAlive(9));
         assertFalse(MemberBackendFixture.parse(sink.next(), KeepLeasesResponse.getDefaultInstance())
                 .getCurrent());
