@@ -20,48 +20,52 @@
   </modules>
 
   <properties>
+    <!-- The libraries run in applications on Java 17, and the Debian package on the runtime of Debian 12. -->
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- A program that depends on our jars gets Netty and Jackson through Vert.x: .ci/suites/checks/consumer-check. -->
     <vertx.version>5.2.3</vertx.version>
-    <jackson.version>2.21.8</jackson.version>
-    <!-- The version in our own installation. No module may pass it on to the programs that depend on it. -->
-    <netty.version>4.2.21.Final</netty.version>
-    <protobuf.version>4.29.3</protobuf.version>
-    <junit.version>5.14.4</junit.version>
-    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
+    <!-- These two are the versions in our own installation. No module may pass them on to the programs that depend on it. -->
+    <jackson.version>2.23.1</jackson.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <junit.version>6.1.3</junit.version>
+    <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <picocli.version>4.7.7</picocli.version>
-    <logback.version>1.5.38</logback.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <logback.version>1.6.10</logback.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <jspecify.version>1.0.1</jspecify.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <archunit.version>1.5.0</archunit.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- The catalog uses classes of Hazelcast that are not its public API: EmbeddedHazelcastTest tells whether they still fit. -->
     <hazelcast.version>5.7.0</hazelcast.version>
     <fabric8.version>8.0.0</fabric8.version>
-    <re2j.version>1.8</re2j.version>
+    <kubernetes-jackson.version>3.3.1</kubernetes-jackson.version>
+    <re2j.version>1.9</re2j.version>
     <freemarker.version>2.3.35</freemarker.version>
-    <bouncycastle.version>1.86</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <jjwt.version>0.13.0</jjwt.version>
     <graalvm.version>25.0.2</graalvm.version>
     <jmh.version>1.37</jmh.version>
-    <japicmp.version>0.26.5</japicmp.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
     <consul-api.version>1.4.5</consul-api.version>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- Overridden on the command line to pass JVM flags to forked tests. -->
     <test.jvmArgs />
     <!-- Huge pages save CPU time in a virtual machine. Only Linux has that option, which .mvn/jvm.config also sets. -->
     <test.heap>-XX:+UseSerialGC -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.heap>
     <!-- Unit tests are too short for the second JIT compiler: without it they need half of the CPU time. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <!-- As the launcher and its jar set them, for SQLite, Netty and Protocol Buffers. -->
+    <test.access>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</test.access>
     <!-- The one seed of all random tests. Only the suite "explore" changes it. -->
     <test.seed>1</test.seed>
     <!-- Whether process tests run in their long form. -->
@@ -72,6 +76,8 @@
     <sim.runs>4</sim.runs>
     <!-- Warnings are errors; -Dwarnings.fail=-g turns that off while working. -->
     <warnings.fail>-Werror</warnings.fail>
+    <!-- Checks of style that the code does not follow. -->
+    <errorprone.style>-Xep:AnnotateFormatMethod:OFF -Xep:ArrayRecordComponent:OFF -Xep:AvoidValueSetter:OFF -Xep:BoxingComparator:OFF -Xep:InlineFormatString:OFF -Xep:JUnitMethodInvoked:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF</errorprone.style>
     <!-- Error Prone takes two thirds of a compilation. It checks changed tests in the gate, and all with -Pfull. -->
     <errorprone.excluded>.*/(generated-sources|src/test)/.*</errorprone.excluded>
   </properties>
@@ -93,11 +99,37 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${kubernetes-jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-stack-depchain</artifactId>
         <version>${vertx.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <!-- Under Java 21 and later it brings Jackson 3, which it uses only if Jackson 2 is missing. -->
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-core</artifactId>
+        <version>${vertx.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>tools.jackson.core</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>dev.rollcall</groupId>
@@ -289,16 +321,11 @@
         <artifactId>slf4j-api</artifactId>
         <version>${slf4j.version}</version>
       </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.dataformat</groupId>
-        <artifactId>jackson-dataformat-yaml</artifactId>
-        <version>${jackson.version}</version>
-      </dependency>
-      <!-- The version that the Kubernetes client asks for. Its Jackson 3, which Vert.x chooses, would take an older one. -->
+      <!-- The Kubernetes client and its Jackson 3 ask for different versions. -->
       <dependency>
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
-        <version>3.1.1</version>
+        <version>3.2</version>
       </dependency>
       <!-- The version that Jackson asks for. Vert.x would choose an older one. -->
       <dependency>
@@ -325,7 +352,7 @@
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
-        <version>2.14.0</version>
+        <version>2.15.0</version>
       </dependency>
       <dependency>
         <groupId>org.freemarker</groupId>
@@ -396,7 +423,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>
@@ -417,7 +444,7 @@
       <dependency>
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
-        <version>4.3.0</version>
+        <version>4.4.1</version>
       </dependency>
       <dependency>
         <groupId>io.etcd</groupId>
@@ -432,12 +459,12 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-grpc</artifactId>
-        <version>5.1.2</version>
+        <version>5.2.4</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-consul-client</artifactId>
-        <version>5.0.7</version>
+        <version>5.0.8</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -447,31 +474,31 @@
       <plugins>
         <plugin>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
@@ -479,43 +506,44 @@
         </plugin>
         <plugin>
           <artifactId>maven-assembly-plugin</artifactId>
-          <version>3.7.1</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.0</version>
+          <version>2.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.9.1</version>
         </plugin>
         <plugin>
           <groupId>org.vafer</groupId>
           <artifactId>jdeb</artifactId>
-          <version>1.14</version>
+          <version>1.15</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.2</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
           </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+              <!-- The code that protoc generates falls through. Error Prone checks ours for that. -->
+              <arg>-Xlint:all,-processing,-serial,-classfile,-fallthrough</arg>
               <!-- A dead link in a comment would stop the Javadoc of a release. -->
               <arg>-Xdoclint:reference/protected</arg>
               <arg>${warnings.fail}</arg>
@@ -523,7 +551,7 @@
               <!-- Joining strings through invokedynamic makes some ninety classes at each start, which no archive holds. -->
               <arg>-XDstringConcat=inline</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF</arg>
+              <arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR ${errorprone.style}</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>
@@ -541,13 +569,12 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
-            <argLine>${test.heap} ${test.jit} ${test.jvmArgs}</argLine>
+            <argLine>${test.heap} ${test.jit} ${test.access} "-Djava.io.tmpdir=${project.build.directory}" ${test.jvmArgs}</argLine>
             <excludedGroups>${test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
-              <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
               <test.seed>${test.seed}</test.seed>
               <sim.runs>${sim.runs}</sim.runs>
               <!-- The rules look at names alone: no need to read the classes of the JDK and of libraries. -->
@@ -557,9 +584,9 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
-            <argLine>${test.heap} ${test.jvmArgs}</argLine>
+            <argLine>${test.heap} ${test.access} ${test.jvmArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <test.seed>${test.seed}</test.seed>
@@ -574,7 +601,7 @@
                 <goal>integration-test</goal>
               </goals>
               <configuration>
-                <argLine>${test.heap} ${test.jit} ${test.jvmArgs}</argLine>
+                <argLine>${test.heap} ${test.jit} ${test.access} ${test.jvmArgs}</argLine>
                 <excludedGroups>long</excludedGroups>
                 <forkCount>2</forkCount>
               </configuration>
@@ -596,7 +623,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>build-rules</id>
@@ -606,10 +633,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.0,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requirePluginVersions>
                   <phases>clean,verify,install</phases>
@@ -654,7 +681,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <palantirJavaFormat>
@@ -700,7 +727,7 @@
         </dependency>
         <dependency>
           <groupId>com.tngtech.archunit</groupId>
-          <artifactId>archunit-junit5</artifactId>
+          <artifactId>archunit-junit6</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>
@@ -805,14 +832,14 @@
         <plugins>
           <plugin>
             <artifactId>maven-deploy-plugin</artifactId>
-            <version>3.1.4</version>
+            <version>3.2.0</version>
             <configuration>
               <deployAtEnd>true</deployAtEnd>
             </configuration>
           </plugin>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -823,7 +850,7 @@
           </plugin>
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.11.2</version>
+            <version>3.12.0</version>
             <configuration>
               <doclint>all,-missing</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>

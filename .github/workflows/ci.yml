@@ -50,7 +50,7 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0 # the releases are built from the history
-      # Sets GRAALVM_HOME. The next step puts Java 17 before it on the PATH.
+      # Sets GRAALVM_HOME. The next step puts Temurin before it on the PATH.
       - if: startsWith(matrix.suite, 'native')
         uses: graalvm/setup-graalvm@v1.4.5
         with:
@@ -60,8 +60,21 @@ jobs:
       - uses: actions/setup-java@v5.0.0
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      - uses: actions/setup-python@v6.0.0
+        with:
+          python-version-file: .python-version
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version-file: agent/discovery/src/test/go-bexpr/go.mod
+          cache: false
+      - uses: actions/setup-node@v5.0.0
+        with:
+          node-version-file: .ci/gate/lint-tools/package.json
       - if: matrix.suite != 'gate'
         uses: mamba-org/setup-micromamba@v2
         with:

@@ -23,7 +23,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with:
           persist-credentials: false
-      # Sets GRAALVM_HOME. The next step puts Java 17 before it on the PATH.
+      # Sets GRAALVM_HOME. The next step puts Temurin before it on the PATH.
       - uses: graalvm/setup-graalvm@v1.4.5
         with:
           distribution: graalvm-community
@@ -32,7 +32,10 @@ jobs:
       - uses: actions/setup-java@v5.0.0
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       # The runner has the other programs of both jobs.
       - run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring debootstrap qemu-user-static
       # Root creates the namespaces in which the images are built.

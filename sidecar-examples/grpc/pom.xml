@@ -29,7 +29,7 @@
       <dependency>
         <groupId>com.google.j2objc</groupId>
         <artifactId>j2objc-annotations</artifactId>
-        <version>3.0.0</version>
+        <version>3.1</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath />
   </parent>
   <groupId>dev.rollcall.examples</groupId>
@@ -15,8 +15,8 @@
   <description>A Spring Boot service that registers and finds services with Spring Cloud Consul.</description>
 
   <properties>
-    <java.version>17</java.version>
-    <spring-cloud.version>2026.0.0</spring-cloud.version>
+    <java.version>25</java.version>
+    <spring-cloud.version>2026.0.1</spring-cloud.version>
   </properties>
 
   <dependencyManagement>

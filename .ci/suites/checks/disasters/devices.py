@@ -18,7 +18,7 @@ def preload(host: Host, source: Path) -> list[str]:
     """Compiles a library once for a row, and returns the words that precede the command of an agent."""
     library = host.directory.parent / f"{source.stem}.so"
     if not library.exists():
-        host.run("cc", "-O2", "-fPIC", "-shared", "-o", library, source, "-ldl")
+        host.run("cc", "-std=gnu23", "-O2", "-fPIC", "-shared", "-o", library, source, "-ldl")
     shift_clock(host, 0)
     return ["env", f"LD_PRELOAD={library}", f"DISK_DIR={data_directory(host)}", f"DISK_FAULTS={host.directory}/disk-faults",
             f"CLOCK_SHIFT={host.directory}/clock-shift"]

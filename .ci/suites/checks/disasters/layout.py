@@ -36,7 +36,7 @@ class Layout:
     target: str = "web"  # whose list is observed
     preload: Path | None = None  # the source of a library of devices.py, which all agents load
 
-    def with_control(self) -> "Layout":
+    def with_control(self) -> Layout:
         """Adds a second reader, "control". It is like the gateway's agent, but lists only what the store has."""
         gateway = self.node("gateway")
         return replace(self, nodes=[*self.nodes, replace(gateway, name="control", flags=(*gateway.flags, "--protection=off"))])

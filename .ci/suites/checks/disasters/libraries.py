@@ -97,7 +97,7 @@ def projects() -> dict[str, str]:
         "armeria/src/main/java/Forwarder.java": ARMERIA + group,
         "armeria/pom.xml": f"""
             <project><modelVersion>4.0.0</modelVersion><groupId>example</groupId><artifactId>armeria</artifactId><version>1</version>
-            <properties><maven.compiler.source>17</maven.compiler.source><maven.compiler.target>17</maven.compiler.target></properties>
+            <properties><maven.compiler.release>25</maven.compiler.release></properties>
             <dependencies><dependency>{starter.replace("spring-boot-starter", "client")}</dependency>
             <dependency><groupId>com.linecorp.armeria</groupId><artifactId>armeria</artifactId><version>{version}</version></dependency>
             </dependencies></project>"""}

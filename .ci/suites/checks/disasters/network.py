@@ -50,7 +50,7 @@ class Host:
             if ctypes.CDLL(None).setns(namespace.fileno(), 0):
                 raise DrillError(f"cannot enter the network of {self.name}")
 
-    def with_directory(self, name: str) -> "Host":
+    def with_directory(self, name: str) -> Host:
         """Returns this host with another working directory and programs of its own, which the caller has to end."""
         other = copy.copy(self)
         other.directory, other.programs = self.directory / name, {}

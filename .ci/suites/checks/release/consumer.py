@@ -12,7 +12,7 @@ from .hosting import MAVEN_URL, TOKEN, USER
 
 PAGE = (CHECKOUT / "docs/reference/java-packages.md").read_text()
 ARTIFACTS = {"rollcall-spring-boot-starter", *re.findall(r"^\| `dev[^|]*\| `(rollcall-[^`]*)`", PAGE, re.MULTILINE)}
-COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 SHARED = Path("~/.m2/repository").expanduser()
 LOCAL = CHECKOUT / "target/release-consumer"
 

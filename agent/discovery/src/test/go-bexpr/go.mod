@@ -1,6 +1,6 @@
 module go-bexpr-cases
 
-go 1.23
+go 1.27
 
 require (
 	github.com/hashicorp/go-bexpr v0.1.17 // indirect

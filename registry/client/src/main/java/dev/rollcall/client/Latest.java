@@ -88,6 +88,7 @@ final class Latest<T> {
             this.failed = failed;
         }
 
+        @SuppressWarnings("ReferenceEquality")
         synchronized void wake() {
             if (!delivering && list != delivered) {
                 workers.execute(this::deliver);
@@ -105,6 +106,7 @@ final class Latest<T> {
             }
         }
 
+        @SuppressWarnings("ReferenceEquality")
         private synchronized @Nullable List<T> next() {
             List<T> next = list;
             delivering = next != delivered && callbacks.contains(this);

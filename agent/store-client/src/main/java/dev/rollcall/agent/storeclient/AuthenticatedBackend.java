@@ -141,7 +141,7 @@ public final class AuthenticatedBackend implements Backend {
         String used = token.get();
         // Logs in when the stream is refused, so that its caller succeeds when it opens the stream again.
         return backend.open(method, with(used, context), new StreamSink() {
-            /** A refused watch is not an error of its stream, but the reason in its first response. */
+            // A refused watch is not an error of its stream, but the reason in its first response.
             private boolean awaitsWatch = method == EtcdMethod.WATCH || method == EtcdMethod.FOLLOW;
 
             private void refused(String reason) {

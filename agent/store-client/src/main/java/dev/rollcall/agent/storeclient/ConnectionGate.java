@@ -17,11 +17,13 @@ final class ConnectionGate {
         this.check = check;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     synchronized boolean isOpen(@Nullable HttpConnection connection) {
         return connection != null && connection == checked && result.succeeded();
     }
 
     /** Completes on the caller's context; fails with {@link UnsentException}. Concurrent calls share one check. */
+    @SuppressWarnings("ReferenceEquality")
     synchronized Future<Void> pass(HttpConnection connection, Context caller) {
         if (connection != checked || result.failed()) {
             checked = connection;

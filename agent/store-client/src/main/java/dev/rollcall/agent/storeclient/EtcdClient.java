@@ -250,6 +250,7 @@ public final class EtcdClient {
     }
 
     /** Runs a call on the client's event loop and completes its future on the caller's context. */
+    @SuppressWarnings("ReferenceEquality")
     private <T> Future<T> onLoop(Supplier<Future<T>> call) {
         @Nullable Context caller = Vertx.currentContext();
         if (caller == context) {

@@ -113,6 +113,7 @@ final class ReceiveMemory {
     }
 
     /** The call is no longer waiting or slow. */
+    @SuppressWarnings("ReferenceEquality")
     synchronized void forget(Receiver receiver) {
         slow.remove(receiver);
         if (waiting.removeIf(request -> request.receiver() == receiver)) {

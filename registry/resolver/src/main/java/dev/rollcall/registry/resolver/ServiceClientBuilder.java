@@ -124,6 +124,7 @@ final class ServiceClientBuilder {
     }
 
     /** Returns an object with the interfaces of the target. Fluent methods return that object instead of the target. */
+    @SuppressWarnings("ReferenceEquality")
     private static Object proxy(Object target, Handler handler) {
         Class<?> type = target.getClass();
         return Proxy.newProxyInstance(type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {

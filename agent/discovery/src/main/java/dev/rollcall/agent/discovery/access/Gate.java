@@ -243,6 +243,7 @@ public final class Gate {
     }
 
     /** Whether a caller that is no insider may still read all services, as far as that is known without waiting. */
+    @SuppressWarnings("ReferenceEquality")
     boolean readsAllAtOnce(Caller caller) {
         if (users.authentication().isDisabled()) {
             return true;
@@ -256,6 +257,7 @@ public final class Gate {
         return requireUser(request, identities.of(request.caller(), forChange));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Future<Rights> requireUser(Request request, Future<Rights> identified) {
         return identified.transform((rights, cause) -> cause == null && rights != GrantedRights.NONE
                 ? answered(request, rights)
@@ -441,6 +443,7 @@ public final class Gate {
                 }));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Future<Void> requireRoot(Request request, Rights rights) {
         if (rights == GrantedRights.NONE) {
             String advice = "authentication is enabled: send the token or the certificate of a user with the role root";

@@ -220,6 +220,7 @@ final class Identities {
         return referred;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Future<Rights> of(Object key, Supplier<Backend> backend, boolean forChange) {
         Known last = usable(key);
         long ageNanos = last == null ? Long.MAX_VALUE : System.nanoTime() - last.askedNanos();
@@ -235,12 +236,14 @@ final class Identities {
         return Future.succeededFuture(last.rights());
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private @Nullable Known usable(Object key) {
         Known last = known.get(key);
         boolean enabled = users.authentication().isEnabled();
         return last == null || last.isExpired() || (enabled && last.rights() == GrantedRights.UNLIMITED) ? null : last;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Future<Rights> refresh(Object key, Backend backend, @Nullable Known last) {
         AuthenticationState state = users.authentication();
         boolean hasFallback = last != null
@@ -295,6 +298,7 @@ final class Identities {
     }
 
     /** Long-lived tokens and certificates are checked again. That would prolong the token of a login, which is dropped instead. */
+    @SuppressWarnings("ReferenceEquality")
     void review(long idleNanos) {
         long now = System.nanoTime();
         List<Caller> idle = known.entrySet().stream()

@@ -53,6 +53,7 @@ public final class Permit {
     }
 
     /** Returns the name for records and history; empty for the user of this agent. */
+    @SuppressWarnings("ReferenceEquality")
     public String user() {
         return rights.user().isEmpty() && rights != GrantedRights.UNLIMITED ? "(token)" : rights.user();
     }

@@ -247,6 +247,7 @@ final class PeerLink {
         newSocket.write(Frames.of(FrameType.HANDSHAKE, handshake.encode()));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void frameReceived(NetSocket from, long timer, FrameType type, Buffer payload) {
         if (up && from == socket && type == FrameType.ACCEPTED) {
             probeResponse(from);
@@ -294,6 +295,7 @@ final class PeerLink {
     }
 
     /** Sends a round-trip probe. Only one is in flight at a time. */
+    @SuppressWarnings("ReferenceEquality")
     private void probe(NetSocket to) {
         if (up && to == socket) {
             probing = true;
@@ -310,6 +312,7 @@ final class PeerLink {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void connectionClosed(NetSocket which) {
         if (which != socket) {
             return;

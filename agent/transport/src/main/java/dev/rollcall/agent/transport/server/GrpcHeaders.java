@@ -53,6 +53,7 @@ final class GrpcHeaders {
     }
 
     /** The HEADERS frame of headers that most calls have, encoded already; null for others. */
+    @SuppressWarnings("ReferenceEquality")
     static @Nullable ByteBuf encoded(Http2Headers headers, int streamId) {
         byte[] frame = headers == INITIAL ? INITIAL_FRAME : headers == OK ? OK_FRAME : null;
         return frame == null ? null : Unpooled.wrappedBuffer(frame.clone()).setInt(STREAM_ID, streamId);

@@ -98,6 +98,7 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static void run(Context context, Runnable task) {
         if (Vertx.currentContext() == context) {
             task.run();

@@ -34,6 +34,7 @@ class ConnectionRaceTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void triesNextAddressAfterFailureAndSilence() throws Exception {
         Promise<SocketAddress> silent = Promise.promise();
         SocketAddress connected = run(address -> {

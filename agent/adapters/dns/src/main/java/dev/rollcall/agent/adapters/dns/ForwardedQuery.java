@@ -94,6 +94,7 @@ final class ForwardedQuery {
     }
 
     /** Continues without waiting for the timeout, because the server has rejected a packet or connection. */
+    @SuppressWarnings("ReferenceEquality")
     private void rejected(Channel failed, InetSocketAddress server) {
         if (done || failed != channel || loop.isShuttingDown()) {
             return;
@@ -204,6 +205,7 @@ final class ForwardedQuery {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality")
         protected void channelRead0(ChannelHandlerContext context, Object received) {
             ByteBuf message = received instanceof DatagramPacket packet ? packet.content() : (ByteBuf) received;
             if (done || context.channel() != channel || !isResponse(message)) {

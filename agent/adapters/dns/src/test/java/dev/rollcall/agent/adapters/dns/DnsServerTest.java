@@ -84,6 +84,7 @@ class DnsServerTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void triesNextServerAfterFailure() throws Exception {
         try (DatagramSocket client = new DatagramSocket()) {
             client.setSoTimeout(TIMEOUT_MS);

@@ -82,6 +82,7 @@ public final class HazelcastIndex implements InstanceIndex {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public boolean update(TableSnapshot snapshot, int limit) {
         if (isUpToDate(snapshot)) {
             return true;

@@ -127,7 +127,7 @@ final class JwtTokens implements Tokens {
     @SuppressWarnings("unchecked") // the library checks the type of the key when it is used
     private static SecureDigestAlgorithm<Key, ?> algorithm(String name) {
         SecureDigestAlgorithm<?, ?> known = Jwts.SIG.get().get(name);
-        if (known == null || known == Jwts.SIG.NONE) {
+        if (known == null || known.equals(Jwts.SIG.NONE)) {
             throw new StartException("--auth-token has an unknown sign-method '" + name + "': use one of "
                     + String.join(", ", Jwts.SIG.get().keySet()));
         }

@@ -127,7 +127,16 @@ public final class FaultyDisk {
     private static void compile(Path into) {
         try {
             Process cc = new ProcessBuilder(
-                            "cc", "-O2", "-Wall", "-fPIC", "-shared", "-o", into.toString(), SOURCE.toString(), "-ldl")
+                            "cc",
+                            "-std=gnu23",
+                            "-O2",
+                            "-Wall",
+                            "-fPIC",
+                            "-shared",
+                            "-o",
+                            into.toString(),
+                            SOURCE.toString(),
+                            "-ldl")
                     .inheritIO()
                     .start();
             if (cc.waitFor() != 0) {

@@ -40,6 +40,7 @@ public final class SharedLists {
      * @param state the immutable data that the list is created from; compared by identity
      * @param encode encodes the list
      */
+    @SuppressWarnings("ReferenceEquality")
     public synchronized Iterator<Buffer> get(String query, Object state, Supplier<Iterator<Buffer>> encode) {
         Encoded known = lists.get(query);
         if (known != null && known.state().get() == state) {
@@ -61,6 +62,7 @@ public final class SharedLists {
     }
 
     /** Returns the parts of a list if {@link #get} would not encode it; otherwise null. */
+    @SuppressWarnings("ReferenceEquality")
     public synchronized @Nullable Iterator<Buffer> find(String query, Object state) {
         Encoded known = lists.get(query);
         List<Buffer> parts = known != null && known.state().get() == state ? known.parts() : null;

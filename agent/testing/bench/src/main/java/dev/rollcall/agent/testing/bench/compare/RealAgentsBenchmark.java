@@ -206,7 +206,7 @@ public final class RealAgentsBenchmark extends ServersCommand {
                 pending.forEach(n -> polls.put(n, workers.start(() -> condition.test(n))));
                 for (Map.Entry<Integer, Future<Boolean>> poll : polls.entrySet()) {
                     if (LoadThreads.await(poll.getValue())) {
-                        pending.remove(poll.getKey());
+                        pending.remove(/* element */ poll.getKey());
                     }
                 }
                 return pending.isEmpty();

@@ -97,6 +97,7 @@ record Report(CompareOptions options, List<String> environment, List<Row> rows, 
                 .toList();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     static String markdown(List<List<String>> lines) {
         StringBuilder text = new StringBuilder();
         for (List<String> line : lines) {

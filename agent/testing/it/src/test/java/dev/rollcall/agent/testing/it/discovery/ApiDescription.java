@@ -196,7 +196,7 @@ final class ApiDescription {
             ObjectNode root = open.deepCopy();
             close(root);
             root.set("components", document.required("components"));
-            return validator.getSchema(root);
+            return validator.getSchema(root.toString());
         });
         assertEquals(List.of(), compiled.validate(json, InputFormat.JSON), () -> what + ": " + json);
     }

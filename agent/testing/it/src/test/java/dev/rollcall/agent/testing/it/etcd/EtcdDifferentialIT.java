@@ -281,6 +281,7 @@ public class EtcdDifferentialIT {
     }
 
     /** Writes a final event to every watcher that can see one. Returns its revision by watcher ID. */
+    @SuppressWarnings("ReferenceEquality")
     private Map<Long, Long> writeFinalEvents(Map<Long, WatchCreateRequest> live) throws Exception {
         live.keySet().removeAll(live == watchers ? compactedAway : Set.of());
         Map<Long, Long> last = new TreeMap<>();
