@@ -2,12 +2,12 @@
 # shellcheck shell=bash
 # Error Prone checks all main code, and the tests that differ from those of the last release. The suite "lint" has the others.
 verify_with_changed_tests() {
-    local release changed
+    local release unchanged
     release=$(awk '/^[0-9a-f]/ { print $1 }' .ci/releases)
-    changed=$({ git diff --name-only "$release" && git ls-files --others --exclude-standard; } |
-        sed -n 's|.*/src/test/.*/\(.*\)\.java$|\1|p' | paste -sd '|') || changed='.*'
+    unchanged=$(git diff --no-renames --name-only "$release" | grep -vxFf - <(git ls-tree -r --name-only "$release") |
+        sed -n 's|.*/src/test/java/\(.*\)\.java$|\1|p' | paste -sd '|') || unchanged=
     delete_classes
-    verify -Pnative -Dnative.skip "-Derrorprone.excluded=.*/(generated-sources|src/test(?!.*/($changed)[.]java))/.*"
+    verify -Pnative -Dnative.skip "-Derrorprone.excluded=.*/(generated-sources/.*|src/test/java/($unchanged)[.]java)"
 }
 
 # The demo must leave nothing in the checkout, not even files that Git ignores.
