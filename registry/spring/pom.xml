@@ -17,6 +17,7 @@
     <!-- The tests run with Boot's versions instead of the agent's. -->
     <netty.version>4.1.135.Final</netty.version>
     <micrometer.version>1.15.12</micrometer.version>
+    <logback.version>1.5.34</logback.version>
   </properties>
 
   <dependencyManagement>
