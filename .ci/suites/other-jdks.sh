@@ -1,22 +1,15 @@
 # The library, the commands and the agent on Java 17, and on the newest Java that Debian has or that of NEWEST_JAVA_HOME.
 # shellcheck shell=bash
-on_java() {
-    "$1/bin/java" -version
-    process_tests other-jdks "-Djvm=$1/bin/java"
-}
-
-on_oldest_java() {
-    .ci/install java17
-    on_java /usr/lib/jvm/java-17-openjdk-"$(dpkg --print-architecture)"
-}
-
-on_newest_java() {
-    local home
-    .ci/install patchelf
-    home=${NEWEST_JAVA_HOME:-$(.ci/suites/newest-jdk)}
-    on_java "$home"
+link_runtimes() {
+    local newest
+    .ci/install java17 patchelf
+    newest=${NEWEST_JAVA_HOME:-$(.ci/suites/newest-jdk)}
+    ln -sfn "/usr/lib/jvm/java-17-openjdk-$(dpkg --print-architecture)" target/oldest-jdk
+    ln -sfn "$newest" target/newest-jdk
+    target/newest-jdk/bin/java -version
 }
 
 build
-step oldest on_oldest_java
-step newest on_newest_java
+step runtimes link_runtimes
+step oldest process_tests other-jdks "-Djvm=$PWD/target/oldest-jdk/bin/java"
+step newest process_tests other-jdks "-Djvm=$PWD/target/newest-jdk/bin/java"
