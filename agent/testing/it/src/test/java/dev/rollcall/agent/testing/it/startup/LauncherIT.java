@@ -56,7 +56,7 @@ class LauncherIT {
     @Test
     void ignoresInvalidArchive() throws Exception {
         assertEquals(0, run(List.of("archive"), ""));
-        assertEquals(3, archives().size());
+        assertEquals(Runtime.version().feature() >= 25 ? 4 : 3, archives().size());
         for (Path archive : archives()) {
             Files.delete(archive);
             Files.writeString(archive, "no archive at all");
