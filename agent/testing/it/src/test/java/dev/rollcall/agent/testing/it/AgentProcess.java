@@ -28,7 +28,8 @@ public final class AgentProcess implements AutoCloseable {
     public static final List<String> JAVA = List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1");
+            "-XX:TieredStopAtLevel=1",
+            "-Dsun.misc.unsafe.memory.access=allow");
 
     private static final Pattern LISTENERS = Pattern.compile(
             "--(?:listen-(?:client|client-http|peer)-urls|initial-advertise-peer-urls|initial-cluster)[= ](\\S+)");

@@ -67,7 +67,7 @@ class JvmOptionsIT {
 
     @Test
     void acceptsMemoryPercentages() throws Exception {
-        assertFlag("MaxHeapSize", 256L << 20, client("ROLLCALL_JAVA_OPTS", "-XX:MaxRAM=512m -XX:MaxRAMFraction=2"));
+        assertFlag("MaxHeapSize", 256L << 20, client("ROLLCALL_JAVA_OPTS", "-XX:MaxRAM=512m -XX:MaxRAMPercentage=50"));
         assertFlag("MaxHeapSize", 160L << 20, client("JAVA_TOOL_OPTIONS", "-XX:MaxRAM=200m -XX:MinRAMPercentage=80"));
         String both = "-XX:MaxRAM=1000m -XX:MaxRAMPercentage=10 -XX:MinRAMPercentage=80";
         assertFlag("MaxHeapSize", 100L << 20, client("_JAVA_OPTIONS", both));
