@@ -23,7 +23,7 @@ final class ClassArchive {
                     || System.getProperty("test.full") == null
                     || System.getProperty("it.test", "").matches("[^,*]+")
             ? List.of()
-            : List.of("-XX:SharedArchiveFile=" + findOrCreate());
+            : List.of("-Xlog:cds*=off", "-XX:SharedArchiveFile=" + findOrCreate());
 
     private ClassArchive() {}
 
