@@ -2,6 +2,7 @@
 
 import shutil
 import subprocess
+import zlib
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -62,8 +63,8 @@ def build() -> None:
 
 
 def compile_projects(home: Path, files: dict[str, str]) -> None:
-    """Compiles the projects, unless their sources are unchanged. Their class paths have links to the jars of the checkout."""
-    sources = repr([home, files, [(module / "pom.xml").read_text() for module in STARTER_MODULES]])
+    """Compiles the projects, unless their sources and the starter are unchanged."""
+    sources = repr([home, files, [zlib.crc32(file.read_bytes()) for file in starter_files().values()]])
     built = home / "built-from"
     if built.exists() and built.read_text() == sources:
         return
@@ -71,23 +72,31 @@ def compile_projects(home: Path, files: dict[str, str]) -> None:
     for path, text in files.items():
         (home / path).parent.mkdir(parents=True, exist_ok=True)
         (home / path).write_text(text)
-    link_repository(home / "repository")
+    create_repository(home / "repository")
     for pom in home.glob("*/pom.xml"):
         subprocess.run(["mvn", "-B", "-q", f"-Dmaven.repo.local={home}/repository", "compile", "dependency:build-classpath",
                         "-Dmdep.outputFile=target/classpath"], cwd=pom.parent, check=True)
     built.write_text(sources)
 
 
-def link_repository(repository: Path) -> None:
-    """Creates a Maven repository that has the starter, and shares only downloads with the user's."""
+def starter_files() -> dict[str, Path]:
+    """Returns the poms and jars of the starter by their paths in a repository."""
+    files = {}
     for module in STARTER_MODULES:
         pom = ElementTree.parse(module / "pom.xml")
         name, version = pom.findtext("{*}artifactId"), pom.findtext(".//{*}version")
-        directory = repository / f"dev/rollcall/{name}/{version}"
-        directory.mkdir(parents=True)
-        (directory / f"{name}-{version}.pom").symlink_to(module / "pom.xml")
-        if module != CHECKOUT:
-            (directory / f"{name}-{version}.jar").symlink_to(module / f"target/{name}-{version}.jar")
+        path = f"dev/rollcall/{name}/{version}/{name}-{version}"
+        files[f"{path}.pom"] = module / "pom.xml"
+        if pom.findtext("{*}packaging") != "pom":
+            files[f"{path}.jar"] = module / f"target/{name}-{version}.jar"
+    return files
+
+
+def create_repository(repository: Path) -> None:
+    """Creates a Maven repository that has the starter, and shares only downloads with the user's."""
+    for path, file in starter_files().items():
+        (repository / path).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, repository / path)  # Maven ignores a link
     for group in (Path.home() / ".m2/repository").glob("*"):
         if group.name != "dev":
             (repository / group.name).symlink_to(group)
