@@ -66,6 +66,8 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Runnable onIdle = () -> {};
     private long retryTimer = -1;
     private boolean overruleDue;
+    /** Whether the table has been told a status that the store lacked. It would outrank the next one that is written. */
+    private boolean overrules;
 
     /** Where the steps stand. */
     private enum Progress {
@@ -290,6 +292,9 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (failure != null) {
             retry(failure);
         } else if (settled) {
+            if (overrules) {
+                overrule();
+            }
             endWaiters(waiter -> waiter.complete(storedRevision()));
         }
     }
@@ -297,7 +302,8 @@ final class InstanceReconciler implements SharedLease.Holder {
     /** Tells the table of this agent the status of the instance, once the checks have decided it. */
     private void overrule() {
         if (desired.goal() == Goal.PRESENT || desired.goal() == Goal.ABSENT) {
-            shared.owner().overrule(desired.instance(agent), progress == Progress.SETTLED);
+            overrules = progress != Progress.SETTLED;
+            shared.owner().overrule(desired.instance(agent), !overrules);
         }
     }
 

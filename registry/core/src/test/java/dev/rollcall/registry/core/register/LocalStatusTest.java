@@ -59,6 +59,9 @@ class LocalStatusTest {
     @SuppressWarnings("NullAway.Init")
     private LocalServices services;
 
+    @SuppressWarnings("NullAway.Init")
+    private EndpointTable table;
+
     @AfterAll
     static void close() {
         Await.value(VERTX.close());
@@ -86,6 +89,29 @@ class LocalStatusTest {
             clock.advance(Duration.ofMillis(10));
             return store.get(ENDPOINT) != null;
         });
+    }
+
+    @Test
+    void listShowsWrittenStatusAtOnceAfterOneThatTheStoreHadNotTaken() {
+        register(ttl().initialStatus(Status.PASSING));
+        await("an endpoint", () -> listed().equals(List.of(Status.PASSING)));
+        store.full(true);
+        report(Status.WARNING, "slow");
+        await("its own check counts", () -> {
+            clock.advance(Duration.ofMillis(100));
+            return listed().equals(List.of(Status.WARNING));
+        });
+        store.full(false);
+        report(Status.PASSING, "");
+        long revision = value(services.instances().awaitWritten("web", "web-1", 2_000));
+        value(table.barrier().awaitRevision("web", revision, 2_000));
+        assertEquals(List.of(Status.PASSING), listed());
+    }
+
+    private List<Status> listed() {
+        return value(table.inspect("web")).view().instances().stream()
+                .map(ServiceInstance::status)
+                .toList();
     }
 
     @Test
@@ -399,7 +425,7 @@ class LocalStatusTest {
             }
         };
         // A table on a real event loop would continue the operations that wait for it on a second thread.
-        EndpointTable table = EndpointTable.of(Protection.ON, clock, store, probes);
+        table = EndpointTable.of(Protection.ON, clock, store, probes);
         table.start();
         services = Registry.create(
                         clock,
