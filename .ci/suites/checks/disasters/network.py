@@ -64,8 +64,11 @@ class Host:
                                                       stdout=log, stderr=log, start_new_session=True, env=own_home)
 
     def run(self, *command: Word) -> str:
-        result = subprocess.run([*self._nsenter, *command], cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True,
-                                text=True, timeout=TIMEOUT_SECONDS, check=False)
+        try:
+            result = subprocess.run([*self._nsenter, *command], cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True,
+                                    text=True, timeout=TIMEOUT_SECONDS, check=False)
+        except subprocess.TimeoutExpired as error:
+            raise DrillError(f"{self.name}: '{' '.join(map(str, command))}' has not ended in {TIMEOUT_SECONDS} s") from error
         if result.returncode:
             raise DrillError(f"{self.name}: '{' '.join(map(str, command))}' has failed: {result.stderr.strip()}")
         return result.stdout
