@@ -22,7 +22,8 @@ def build(directory: Path, name: str, programs: Sequence[str] = (), files: Mappi
         for program in ["busybox", *programs]:
             root.add(shutil.which(program) or program, f"bin/{Path(program).name}")
         for library in _libraries(["busybox", *programs]):
-            root.add(library, library[1:])
+            # The image has no ld.so.cache, so the loader finds a library only in its default directories.
+            root.add(library, library[1:] if library.startswith("/lib") else f"usr/lib/{Path(library).name}")
         applets = subprocess.run(["busybox", "--list"], check=True, capture_output=True, text=True).stdout.split()
         for applet in sorted(set(applets) - {"busybox", *(Path(program).name for program in programs)}):
             link = tarfile.TarInfo(f"bin/{applet}")
