@@ -58,6 +58,8 @@ class Rollcall(Agents):
             flags += ["--service=web", "--service-port=8080", "--service-port=rpc=9090", "--service-tag=traefik.enable=true"]
         if node.http_check:
             flags += [f"--check={HEALTH_URL}"]
+        if node.command_check:
+            flags += [f"--check=exec:curl -fsm 1 {HEALTH_URL}"]
         preload = devices.preload(host, self.layout.preload) if self.layout.preload else []
         host.start("agent", *preload, self.executable, "agent", *flags)
 

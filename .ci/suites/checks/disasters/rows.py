@@ -262,6 +262,10 @@ def abandon_handover(stage: Stage) -> None:
 WITNESSES = [
     list_row("frozen", "two of three instances with HTTP checks freeze with their agents", small(http_check=True),
              lambda stage: stage.freeze(A.name, C.name), {B.name}, seconds=8, control=Control.SOONER, window=25),
+    list_row("frozen-command", "two of three instances with command checks freeze with their agents", small(command_check=True),
+             lambda stage: stage.freeze(A.name, C.name), {B.name}, seconds=TTL + 5, control=Control.ANY, window=25),
+    list_row("agents-command", "only the agents of these two are killed", small(command_check=True),
+             lambda stage: stage.kill(A.name, C.name, programs=("agent",)), set(ABC), seconds=TTL + 1, control=Control.ANY, window=25),
     list_row("4-http", "row 4 with HTTP checks †", Layout([*THREE_CHECKED.nodes, W1, W2], (FAILOVER,)),
              lambda stage: stage.freeze(*ABC), WEST, seconds=8, control=Control.ANY, window=25),
     list_row("handover", "an agent does not return from a handover; then its instance is killed", SMALL,

@@ -201,7 +201,8 @@ final class CheckConnections {
         return use(target, connect, NetSocket::close, timeoutMs, exchange);
     }
 
-    private <C, T> Future<T> use(
+    /** Connects to the first address that responds, and closes the connection after the exchange or the timeout. */
+    <C, T> Future<T> use(
             Target target,
             Function<SocketAddress, Future<C>> connect,
             Consumer<C> close,

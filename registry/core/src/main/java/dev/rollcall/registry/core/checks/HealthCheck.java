@@ -285,14 +285,14 @@ final class HealthCheck {
 
     /** Returns what the check speaks with this endpoint. */
     PortProtocol protocolAt(HostPort endpoint) {
-        if (!isOf(endpoint)) {
-            return PortProtocol.NONE;
-        }
         CheckAction action = definition.action();
         boolean tls = action instanceof CheckAction.Http http
                 ? CheckUrl.of(http.url()).secure()
                 : action.tls() != null;
-        return tls ? PortProtocol.TLS : definition.type().isRequest() ? PortProtocol.HTTP : PortProtocol.NONE;
+        if (definition.type() == CheckAction.Type.TCP && !tls) {
+            return PortProtocol.NONE;
+        }
+        return !isOf(endpoint) ? PortProtocol.UNKNOWN : tls ? PortProtocol.TLS : PortProtocol.HTTP;
     }
 
     private boolean isOf(HostPort endpoint) {

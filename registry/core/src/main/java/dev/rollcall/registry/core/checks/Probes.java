@@ -68,13 +68,16 @@ public class Probes {
 
     /** Creates the probe of a port. Throws {@link InvalidServiceException} for an address that no check could have. */
     public Probe ofPort(HostPort address, PortProtocol protocol) {
-        return protocol == PortProtocol.NONE
-                ? of(CheckDefinition.tcp(address.toString())
+        long connectMs = CONNECT_TIMEOUT.toMillis();
+        return switch (protocol) {
+            case NONE ->
+                of(CheckDefinition.tcp(address.toString())
                         .timeout(CONNECT_TIMEOUT)
-                        .build())
-                : withResults(
-                        new ResponseProbe(loop, connections, address, protocol, CONNECT_TIMEOUT.toMillis()),
-                        CONNECT_TIMEOUT.toMillis());
+                        .build());
+            case UNKNOWN -> withResults(new HalfCloseProbe(loop, connections, address, connectMs), connectMs);
+            case TCP, HTTP, TLS ->
+                withResults(new ResponseProbe(loop, connections, address, protocol, connectMs), connectMs);
+        };
     }
 
     private static Probe withResults(Probe probe, long timeoutMs) {

@@ -19,10 +19,10 @@ record ResponseProbe(
         EventLoop loop, CheckConnections connections, HostPort address, PortProtocol protocol, long connectMs)
         implements Probe {
     /** A process that is only busy gets more time than its kernel. */
-    private static final long RESPONSE_MS = 3_000;
+    static final long RESPONSE_MS = 3_000;
 
     /** In this time, a proxy has tried its process. */
-    private static final long LISTEN_MS = 200;
+    static final long LISTEN_MS = 200;
 
     /** It names no resource, and most servers answer it without their application. */
     private static final String REQUEST = """
@@ -38,7 +38,7 @@ record ResponseProbe(
     private static final Pattern OF_HTTP = Pattern.compile("(?s)H(T(TP?)?)?|HTTP/.*|\\x00..[\\x04\\x07].*");
 
     private static final CheckResult RESPONDS = new CheckResult(Outcome.PASS, "responds");
-    private static final CheckResult FOREIGN = new CheckResult(Outcome.WARN, "responds in another protocol");
+    static final CheckResult FOREIGN = new CheckResult(Outcome.WARN, "responds in another protocol");
 
     @Override
     public Future<CheckResult> run() {

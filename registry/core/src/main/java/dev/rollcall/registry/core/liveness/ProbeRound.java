@@ -5,6 +5,7 @@ import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.pacing.Crowd;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -211,12 +212,15 @@ public final class ProbeRound {
         forgetOthers(sources, groups, limit);
     }
 
-    /** A failing instance is known to respond badly, and is kept for its open port. */
+    /**
+     * A failing instance is known to respond badly, and is kept for its open port. A server of an unknown protocol may serve and still fail
+     * its probe, or count it as a failed login, so it gets one only after its lease has ended.
+     */
     private static Prober.Target targetOf(ServiceInstance instance) {
         Liveness liveness = instance.liveness();
+        boolean asks = !liveness.portOpen() && (liveness.speaks().isRequest() || instance.status() == Status.SUSPECT);
         return new Prober.Target(
-                new HostPort(instance.address(), instance.port()),
-                liveness.portOpen() ? PortProtocol.NONE : liveness.speaks());
+                new HostPort(instance.address(), instance.port()), asks ? liveness.speaks() : PortProtocol.NONE);
     }
 
     private void follow(Map<Prober.Target, Need> needs) {

@@ -137,7 +137,7 @@ final class InstanceProcess {
         if (fails) {
             // A whole connection shows a proxy without a process. Servers notice it, so it is made only where it
             // decides the traffic.
-            boolean listens = speaks == PortProtocol.NONE && Boolean.TRUE.equals(isProtected);
+            boolean listens = !speaks.isRequest() && Boolean.TRUE.equals(isProtected);
             watch.probe(listens ? PortProtocol.TCP : PortProtocol.NONE, WHILE_FAILING);
         } else if (!connections.isEmpty() && !watch.hasOpened() && loop.monotonicMs() - connectedMs < MAX_OPENING_MS) {
             watch.probe(PortProtocol.NONE, UNTIL_OPEN);
@@ -151,7 +151,7 @@ final class InstanceProcess {
         isProtected = null;
         followRules();
         probed = Promise.promise();
-        boolean needsRules = isProtected == null && (speaks == PortProtocol.NONE || instance.hasWarmUp());
+        boolean needsRules = isProtected == null && (!speaks.isRequest() || instance.hasWarmUp());
         Future<?> all = Future.join(
                 needsRules ? readRules() : Future.succeededFuture(),
                 accepts ? Future.succeededFuture() : probed.future());

@@ -15,6 +15,9 @@ import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -66,6 +69,7 @@ class ResponseProbeTest {
         assertEquals(Outcome.PASS, Await.value(probe(port, PortProtocol.HTTP)));
         assertEquals(Outcome.PASS, Await.value(probe(port, PortProtocol.TCP)));
         assertEquals(Outcome.PASS, Await.value(probe(http2, PortProtocol.HTTP)));
+        assertEquals(Outcome.PASS, Await.value(probe(port, PortProtocol.UNKNOWN)));
         assertEquals(List.of("OPTIONS *"), requests);
     }
 
@@ -79,14 +83,31 @@ class ResponseProbeTest {
     }
 
     @Test
+    void serverOfAnUnknownProtocolGetsNoBytesAndHasToClose() throws IOException {
+        List<Buffer> received = new CopyOnWriteArrayList<>();
+        int running = listen(socket -> socket.handler(received::add));
+        int closed;
+        try (ServerSocket neverAccepts = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
+            closed = neverAccepts.getLocalPort();
+            assertEquals(Outcome.PASS, Await.value(probe(closed, PortProtocol.NONE)));
+            assertEquals(Outcome.SILENT, Await.value(probe(closed, PortProtocol.UNKNOWN)));
+        }
+
+        assertEquals(Outcome.REFUSED, Await.value(probe(closed, PortProtocol.UNKNOWN)));
+        assertEquals(Outcome.PASS, Await.value(probe(running, PortProtocol.UNKNOWN)));
+        assertEquals(List.of(), received);
+    }
+
+    @Test
     void proxyWithoutItsProcessDrops() {
         int port = listen(NetSocket::close);
 
         for (PortProtocol protocol : List.of(PortProtocol.HTTP, PortProtocol.TLS)) {
             assertEquals(Outcome.DROPPED, Await.value(probe(port, protocol)), protocol::text);
         }
-        Await.until(
-                "a connection is dropped in time", () -> Await.value(probe(port, PortProtocol.TCP)) == Outcome.DROPPED);
+        for (PortProtocol protocol : List.of(PortProtocol.TCP, PortProtocol.UNKNOWN)) {
+            Await.until("a connection is dropped in time", () -> Await.value(probe(port, protocol)) == Outcome.DROPPED);
+        }
         for (String scheme : List.of("http", "https", "grpc")) {
             assertEquals(Outcome.DROPPED, check(scheme + "://127.0.0.1:" + port), scheme);
         }
@@ -96,7 +117,7 @@ class ResponseProbeTest {
     void serverThatSpeaksFirstIsForeign() {
         int port = listen(socket -> socket.write("SSH-2.0-OpenSSH_9.2\r\n"));
 
-        for (PortProtocol protocol : List.of(PortProtocol.HTTP, PortProtocol.TLS)) {
+        for (PortProtocol protocol : List.of(PortProtocol.HTTP, PortProtocol.TLS, PortProtocol.UNKNOWN)) {
             assertEquals(Outcome.WARN, Await.value(probe(port, protocol)), protocol::text);
         }
     }

@@ -157,12 +157,16 @@ class FailingProcessTest {
                 "https://localhost:80/", PortProtocol.TLS,
                 "tls://:80", PortProtocol.TLS,
                 "tcp://:80", PortProtocol.NONE,
-                "http://:9200/cluster", PortProtocol.NONE,
-                "http://db:80/", PortProtocol.NONE);
+                "tcp://:9200", PortProtocol.NONE,
+                "tls://:9200", PortProtocol.UNKNOWN,
+                "http://:9200/cluster", PortProtocol.UNKNOWN,
+                "http://db:80/", PortProtocol.UNKNOWN);
         speaks.forEach((check, protocol) -> {
             register(web(80, CheckDefinition.of(CheckAction.parse(check))));
             assertEquals(protocol, cluster.stored("web", "w").liveness().speaks(), check);
         });
+        register(web(80, CheckDefinition.of(new CheckAction.Ttl(Duration.ofSeconds(10)))));
+        assertEquals(PortProtocol.UNKNOWN, cluster.stored("web", "w").liveness().speaks());
     }
 
     @Test

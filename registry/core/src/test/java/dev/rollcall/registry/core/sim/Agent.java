@@ -20,6 +20,8 @@ import dev.rollcall.registry.core.table.OnDemand;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -115,6 +117,11 @@ final class Agent {
 
     private Probes probes(EventLoop loop) {
         Probes simulated = new Probes(loop, JvmHosts.of(world.vertx)) {
+            @Override
+            public Probe ofPort(HostPort address, PortProtocol protocol) {
+                return super.ofPort(address, PortProtocol.NONE);
+            }
+
             @Override
             public Probe of(CheckDefinition check) {
                 return () -> {

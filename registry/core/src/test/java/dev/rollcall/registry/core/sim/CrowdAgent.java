@@ -15,7 +15,9 @@ import dev.rollcall.registry.core.table.OnDemand;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceRecord;
+import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
@@ -84,6 +86,11 @@ final class CrowdAgent {
     /** No probe ever ends, so the lists are those of the store. */
     private static Probes probes(EventLoop loop) {
         return new Probes(loop, JvmHosts.of(loop.vertx())) {
+            @Override
+            public Probe ofPort(HostPort address, PortProtocol protocol) {
+                return super.ofPort(address, PortProtocol.NONE);
+            }
+
             @Override
             public Probe of(CheckDefinition check) {
                 return () -> Promise.<CheckResult>promise().future();

@@ -105,7 +105,7 @@ final class Witnesses {
         this.site = new SimulatedSite("east", vertx, events, random, new TreeMap<>());
         this.blocked = site.new Node(false);
         this.idle = site.new Node(true);
-        site.speaks = PortProtocol.HTTP;
+        site.speaks = seed % 3 == 0 ? PortProtocol.UNKNOWN : PortProtocol.HTTP;
         blocked.blocked = random.nextBoolean() ? Outcome.FAIL : Outcome.REFUSED;
         this.protectBelow = List.of(0, 50, 100).get(random.nextInt(3));
         site.store.keys.put(
@@ -195,7 +195,7 @@ final class Witnesses {
                 site.deadBehindPort.put(site.hostPort(SERVICE, server.id), requests);
             }
         }
-        requireOnly(survivor, site.nodes, 7_500);
+        requireOnly(survivor, site.nodes, site.speaks.isRequest() ? 7_500 : TTL_MS + 3_500);
     }
 
     private void requireOnly(Server survivor, List<SimulatedSite.Node> nodes, long afterMs) {

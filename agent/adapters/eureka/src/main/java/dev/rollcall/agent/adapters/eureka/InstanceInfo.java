@@ -235,7 +235,7 @@ final class InstanceInfo {
                 return url.group(1).isEmpty() ? PortProtocol.HTTP : PortProtocol.TLS;
             }
         }
-        return PortProtocol.NONE;
+        return PortProtocol.UNKNOWN;
     }
 
     private static boolean isEnabled(JsonObject port) {
