@@ -1,12 +1,11 @@
 package dev.rollcall.registry.core.imports;
 
+import dev.rollcall.registry.core.store.InstanceWrites;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
-import dev.rollcall.registry.core.store.KeyValue.Delete;
 import dev.rollcall.registry.core.store.KeyValue.Get;
 import dev.rollcall.registry.core.store.KeyValue.Op;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Status;
@@ -52,14 +51,10 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
         }
 
         Stream<Op> operations() {
-            String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
-            if (deletes) {
-                return Stream.of(new Delete(key()), new Delete(endpoint));
-            }
-            String target = InstanceRecord.encodeEndpoint(instance).encode();
-            Put record = new Put(key(), InstanceRecord.encode(instance).encode(), 0);
-            boolean listed = instance.isEndpoint() && instance.port() != 0;
-            return Stream.of(record, listed ? new Put(endpoint, target, 0) : new Delete(endpoint));
+            return (deletes
+                            ? InstanceWrites.delete(instance.service(), instance.id())
+                            : InstanceWrites.put(instance, 0))
+                    .stream();
         }
     }
 

@@ -2,7 +2,6 @@ package dev.rollcall.registry.core.register;
 
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
-import dev.rollcall.registry.core.store.KeyValue.Delete;
 import dev.rollcall.registry.core.store.KeyValue.Get;
 import dev.rollcall.registry.core.store.KeyValue.LeaseState;
 import dev.rollcall.registry.core.store.KeyValue.Op;
@@ -73,10 +72,13 @@ final class InstanceKeys implements KeyMirror.Listener {
             return pair == null ? 0 : pair.modRevision();
         }
 
-        /** Adds the write that gives the key this value and lease, unless it has them. A null value deletes it. */
-        void addWrite(List<Op> writes, @Nullable String value, long lease) {
-            if (pair == null ? value != null : !pair.value().equals(value) || pair.lease() != lease) {
-                writes.add(value == null ? new Delete(key) : new Put(key, value, lease));
+        /** Adds a put or the deletion of this key, unless it would change nothing. */
+        void addWrite(List<Op> writes, Op write) {
+            boolean differs = write instanceof Put put
+                    ? pair == null || !pair.value().equals(put.value()) || pair.lease() != put.lease()
+                    : pair != null;
+            if (differs) {
+                writes.add(write);
             }
         }
 
@@ -85,10 +87,12 @@ final class InstanceKeys implements KeyMirror.Listener {
             return pair != null && pair.lease() == lease;
         }
 
-        /** Applies a successful write of this agent; a null value is a deletion. */
-        void applyWrite(long revision, @Nullable String value, long lease) {
+        /** Applies a put or the deletion of this key, which this agent has written. */
+        void applyWrite(long revision, Op write) {
             if (revision > asOfRevision) {
-                set(revision, value == null ? null : new Pair(key, value, revision, revision, lease));
+                set(
+                        revision,
+                        write instanceof Put put ? new Pair(key, put.value(), revision, revision, put.lease()) : null);
             }
         }
 

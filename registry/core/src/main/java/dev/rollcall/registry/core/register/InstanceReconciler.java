@@ -1,6 +1,7 @@
 package dev.rollcall.registry.core.register;
 
 import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.store.InstanceWrites;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
 import dev.rollcall.registry.core.store.KeyValue.Delete;
@@ -16,7 +17,6 @@ import dev.rollcall.registry.model.Status;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -346,7 +346,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             if (!result.succeeded()) {
                 return Future.failedFuture("the keys have changed");
             }
-            wrong.forEach(key -> key.applyWrite(result.revision(), null, 0));
+            wrong.forEach(key -> key.applyWrite(result.revision(), new Delete(key.key())));
             loggedStatus = null;
             LOG.warn(
                     "{}: deleted from the store, which has no space for its change; it returns when there is space",
@@ -528,13 +528,13 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private Future<Void> accept(InstanceRequest request, Pair record) {
         long delayMs = shared.owner().drainDelayMs();
-        String accepted =
-                asStored(request.accept(desired.checks().views(), delayMs).addTo(record.value()));
-        return txn(List.of(new Put(record.key(), accepted, record.lease())), () -> true)
+        String accepted = request.accept(desired.checks().views(), delayMs).addTo(record.value());
+        Put write = new Put(record.key(), InstanceWrites.asStored(accepted), record.lease());
+        return txn(List.of(write), () -> true)
                 .recover(cause -> writeFailed(null, 0, cause).mapEmpty())
                 .map(result -> {
                     if (result.succeeded()) {
-                        keys.instance().applyWrite(result.revision(), accepted, record.lease());
+                        keys.instance().applyWrite(result.revision(), write);
                     }
                     stepAgain();
                     return null;
@@ -586,21 +586,16 @@ final class InstanceReconciler implements SharedLease.Holder {
     private Future<Void> write(ServiceInstance instance, @Nullable SharedLease lease, long leaseId) {
 
         boolean handingOver = !shared.isExternal() && leaseId == shared.leases().handoverLease();
-        String record = asStored(
-                InstanceRecord.encode(instance.withLiveness(instance.liveness().withHandover(handingOver)))
-                        .encode());
-        // gRPC clients would connect to port 0.
-        String endpoint = instance.isEndpoint() && instance.port() != 0
-                ? asStored(InstanceRecord.encodeEndpoint(instance).encode())
-                : null;
+        List<Op> wanted =
+                InstanceWrites.put(instance.withLiveness(instance.liveness().withHandover(handingOver)), leaseId);
         List<Op> writes = new ArrayList<>(2);
         for (InstanceKeys.TrackedKey trackedKey : keys.previousKeys()) {
             if (trackedKey.isAttachedTo(leaseId)) {
                 writes.add(new Delete(trackedKey.key()));
             }
         }
-        keys.instance().addWrite(writes, record, leaseId);
-        keys.endpoint().addWrite(writes, endpoint, leaseId);
+        keys.instance().addWrite(writes, wanted.get(0));
+        keys.endpoint().addWrite(writes, wanted.get(1));
         if (writes.isEmpty()) {
             markRegistered(instance);
             return Future.succeededFuture();
@@ -616,8 +611,8 @@ final class InstanceReconciler implements SharedLease.Holder {
             }
             long revision = result.result().revision();
             if (result.result().succeeded()) {
-                keys.instance().applyWrite(revision, record, leaseId);
-                keys.endpoint().applyWrite(revision, endpoint, leaseId);
+                keys.instance().applyWrite(revision, wanted.get(0));
+                keys.endpoint().applyWrite(revision, wanted.get(1));
                 earlierRun = earlierRun == EarlierRun.UNKNOWN ? EarlierRun.ENDED : earlierRun;
                 markRegistered(instance);
             }
@@ -633,11 +628,6 @@ final class InstanceReconciler implements SharedLease.Holder {
     private boolean isSuperseded(ServiceInstance written) {
         ServiceInstance now = progress == Progress.STEP_AND_ANOTHER ? desired.instance(agent) : written;
         return now.status() != written.status() || !now.tags().equals(written.tags());
-    }
-
-    /** Returns the text as the store returns it, without halves of surrogate pairs: any other would be written for ever. */
-    private static String asStored(String json) {
-        return new String(json.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }
 
     /** The store contains this instance. */

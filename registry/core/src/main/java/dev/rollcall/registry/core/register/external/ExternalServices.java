@@ -7,6 +7,7 @@ import dev.rollcall.registry.core.register.RequestFailedException;
 import dev.rollcall.registry.core.register.RequestFailedException.Kind;
 import dev.rollcall.registry.core.register.StoreWriter;
 import dev.rollcall.registry.core.store.CompareAndRetry;
+import dev.rollcall.registry.core.store.InstanceWrites;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
 import dev.rollcall.registry.core.store.KeyValue.Delete;
@@ -273,11 +274,7 @@ public final class ExternalServices {
         if (stored.record() != null) {
             record = InstanceRequests.keepRequest(stored.record().value(), record);
         }
-        String endpoint = InstanceRecord.endpointKey(instance.service(), instance.id());
-        String target = InstanceRecord.encodeEndpoint(instance).encode();
-        return new ArrayList<>(List.of(
-                new Put(InstanceRecord.instanceKey(instance.service(), instance.id()), record, 0),
-                instance.isEndpoint() && instance.port() != 0 ? new Put(endpoint, target, 0) : new Delete(endpoint)));
+        return new ArrayList<>(InstanceWrites.put(instance, record, 0));
     }
 
     /**

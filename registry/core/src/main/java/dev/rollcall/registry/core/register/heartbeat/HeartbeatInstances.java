@@ -6,12 +6,11 @@ import dev.rollcall.registry.core.register.RequestFailedException;
 import dev.rollcall.registry.core.register.RequestFailedException.Kind;
 import dev.rollcall.registry.core.register.StoreWriter;
 import dev.rollcall.registry.core.store.CompareAndRetry;
+import dev.rollcall.registry.core.store.InstanceWrites;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
-import dev.rollcall.registry.core.store.KeyValue.Delete;
 import dev.rollcall.registry.core.store.KeyValue.Op;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
-import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.ReadBarrier;
@@ -271,12 +270,7 @@ public final class HeartbeatInstances {
     }
 
     private Future<Long> put(Stored stored, HeartbeatRecord record, String value, long lease, StoreWriter writer) {
-        ServiceInstance listed = record.listed();
-        String endpoint = InstanceRecord.endpointKey(stored.service(), stored.id());
-        Op ofEndpoint = listed.isEndpoint() && listed.port() != 0
-                ? new Put(endpoint, InstanceRecord.encodeEndpoint(listed).encode(), lease)
-                : new Delete(endpoint);
-        return commit(stored.key(), stored.revision(), List.of(new Put(stored.key(), value, lease), ofEndpoint), writer)
+        return commit(stored.key(), stored.revision(), InstanceWrites.put(record.listed(), value, lease), writer)
                 .recover(cause -> cause instanceof KeyValueException refused && refused.isLeaseNotFound()
                         ? CompareAndRetry.conflict()
                         : Future.failedFuture(cause));
@@ -303,9 +297,7 @@ public final class HeartbeatInstances {
     }
 
     private Future<Long> delete(Stored stored, long revision) {
-        List<Op> both = List.of(
-                new Delete(stored.key()), new Delete(InstanceRecord.endpointKey(stored.service(), stored.id())));
-        return commit(stored.key(), revision, both, this::txn);
+        return commit(stored.key(), revision, InstanceWrites.delete(stored.service(), stored.id()), this::txn);
     }
 
     private Future<Long> commit(String key, long revision, List<Op> writes, StoreWriter writer) {
