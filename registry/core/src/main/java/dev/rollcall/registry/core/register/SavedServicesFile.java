@@ -33,15 +33,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with the {@link SavedServices} of an agent. A save replaces it atomically and syncs it; changes during a save
- * share the next one. With many services, a save appends to its {@link Journal} instead, until that is as large as the file.
+ * The file with the {@link SavedServices} of an agent. A change of one instance is appended to its {@link Journal} with one sync, and
+ * changes during a save share the next one. Other changes, and a journal that is as large as the file, replace the file atomically.
  * A lock file prevents that two agents with the same data directory take each other's services. Confined to its loop,
  * except {@link #read}.
  */
 final class SavedServicesFile {
-    /** Up to this number of services, the file alone has all that matters. */
-    static final int FEW_SERVICES = 8;
-
     private static final Logger LOG = LoggerFactory.getLogger(SavedServicesFile.class);
     private static final long MIN_JOURNAL_BYTES = 256 << 10;
     private static final long RENEWALS_MS = 1_000;
@@ -176,7 +173,6 @@ final class SavedServicesFile {
     /** Records a change of one instance, which the next {@link #save} writes. */
     void changed(OwnedInstance registration, boolean redefined) {
         changes++;
-        outdated |= content.size() <= FEW_SERVICES;
         unwritten.merge(registration, redefined, Boolean::logicalOr);
     }
 

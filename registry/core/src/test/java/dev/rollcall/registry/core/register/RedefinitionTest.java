@@ -90,7 +90,7 @@ class RedefinitionTest {
 
     @Test
     void registrationThatAReloadHasReplacedDoesNotReturn() throws IOException {
-        for (int i = 0; i <= SavedServicesFile.FEW_SERVICES + 2; i++) {
+        for (int i = 0; i < 3; i++) {
             register(web("w" + i));
         }
         reload(web("w0"), web("w1"));

@@ -72,7 +72,7 @@ class SavedServicesTest {
         awaitStatus(Status.PASSING, 1);
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         // As after a crash: the record is still in the store, and the service does not report again soon.
-        Path copy = Files.copy(file, directory.resolve("copy.json"));
+        Path copy = copy(file, directory.resolve("copy.json"));
         int before = store.commits().size();
         Registry second = start(2, copy, false);
         awaitStatus(Status.PASSING, 2);
@@ -81,15 +81,34 @@ class SavedServicesTest {
                         .noneMatch(commit -> commit.summary().toString().contains("-rollcall/endpoints")),
                 "it stays an endpoint");
         Await.value(second.services().modes().setMaintenance("web", "web-1", true, "new disk", ""));
-        Registry third = start(3, Files.copy(copy, directory.resolve("third.json")), false);
+        Registry third = start(3, copy(copy, directory.resolve("third.json")), false);
         awaitStatus(Status.DRAINING, 3);
         Await.value(third.services().registrar().deregister("web", "web-1", ""));
         assertEquals(
                 List.of(),
-                Await.value(start(4, Files.copy(directory.resolve("third.json"), directory.resolve("4.json")), false)
+                Await.value(start(4, copy(directory.resolve("third.json"), directory.resolve("4.json")), false)
                         .services()
                         .instances()
                         .list()));
+    }
+
+    @Test
+    void changeOfTheOnlyServiceIsAppended() throws IOException {
+        Path file = directory.resolve("services.json");
+        Registry registry = start(1, file, false);
+        Await.value(registry.services().registrar().register(WEB, false, ""));
+        String whole = Files.readString(file);
+
+        Await.value(registry.services()
+                .registrar()
+                .register(WEB.toBuilder().tag("new").build(), false, ""));
+
+        assertEquals(whole, Files.readString(file));
+        LocalServices second =
+                start(2, copy(file, directory.resolve("later.json")), false).services();
+        assertEquals(
+                List.of("new"),
+                Await.value(second.instances().list()).get(0).instance().tags());
     }
 
     @Test
@@ -151,7 +170,7 @@ class SavedServicesTest {
         Await.value(first.node().addCheck(command));
         awaitStatus(Status.PASSING, 1);
 
-        Path later = Files.copy(file, directory.resolve("later.json"));
+        Path later = copy(file, directory.resolve("later.json"));
         LocalServices strict = start(2, later, false).services();
 
         awaitStatus(Status.CRITICAL, 2);
@@ -190,7 +209,8 @@ class SavedServicesTest {
         Await.value(second.registrar().register(WEB, true, ""));
         Await.value(second.checks().report("web", "web-1", "service:web-1", Status.PASSING, ""));
         awaitStatus(Status.PASSING, 2);
-        assertFalse(Files.readString(later).contains(wrong));
+        SavedServices saved = SavedServices.decode(Files.readString(later), new Journal(journalOf(later)));
+        assertTrue(saved.services().contains(WEB.withCheckIds()), saved::toString);
     }
 
     @Test
@@ -200,13 +220,25 @@ class SavedServicesTest {
                 WEB.toBuilder().weight(5).warmUp(Duration.ofMinutes(1)).build();
         Await.value(start(1, file, false).services().registrar().register(light, false, ""));
 
-        LocalServices second = start(2, Files.copy(file, directory.resolve("later.json")), false)
-                .services();
+        LocalServices second =
+                start(2, copy(file, directory.resolve("later.json")), false).services();
 
         awaitStatus(Status.CRITICAL, 2);
         assertRefused(
                 "weights of at least 10",
                 Await.value(second.instances().list()).get(0).checks());
+    }
+
+    /** Copies the saved services as a crash leaves them. */
+    private static Path copy(Path file, Path to) throws IOException {
+        if (Files.exists(journalOf(file))) {
+            Files.copy(journalOf(file), journalOf(to));
+        }
+        return Files.copy(file, to);
+    }
+
+    private static Path journalOf(Path file) {
+        return file.resolveSibling(file.getFileName() + ".journal");
     }
 
     private static void assertRefused(String reason, List<CheckView> checks) {
