@@ -11,8 +11,6 @@ import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,18 +21,16 @@ final class InstanceFinder {
 
     private final Lookup table;
 
-    /** By label, and by the label of the registered id. A saved service can have a label from another name of the agent. */
-    private final Function<String, Future<List<LocalService>>> byId;
+    private final LocalInstances instances;
 
     InstanceFinder(LocalInstances instances, Lookup table) {
         this.table = table;
-        this.byId = instances.index(
-                service -> Set.copyOf(List.of(String.valueOf(service.id()), Labels.of(service.registeredId()))));
+        this.instances = instances;
     }
 
     /** Returns the local instances of all services that have this id. Checks no permission. */
     Future<List<LocalService>> withId(String id) {
-        return byId.apply(Labels.of(id));
+        return instances.withId(id);
     }
 
     /** @param service null to find an instance of any service, by its exact registered id or by {@code service/id} */

@@ -3,7 +3,6 @@ package dev.rollcall.agent.discovery.registration;
 import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.definition.ServiceSource;
-import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.register.InstanceRequests;
 import dev.rollcall.registry.core.register.LocalChecks;
@@ -14,7 +13,6 @@ import dev.rollcall.registry.core.register.LocalRegistrar;
 import dev.rollcall.registry.core.register.LocalService;
 import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.core.register.OverrideChange;
-import dev.rollcall.registry.core.register.RegistrationState;
 import dev.rollcall.registry.core.register.ReloadResult;
 import dev.rollcall.registry.core.register.SiteGuard;
 import dev.rollcall.registry.core.register.StoreWriter;
@@ -26,21 +24,16 @@ import dev.rollcall.registry.model.InstanceOverride.Part;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
-import dev.rollcall.registry.model.StatusWeights;
-import dev.rollcall.registry.model.WarmUp;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonArray;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,132 +132,15 @@ public final class Registrar {
     /**
      * Registers an instance of this agent, or changes it in place. See {@link CallerHost} for one without an address.
      *
-     * @param keepChecks see {@link LocalRegistrar#register} and {@link #merged}
+     * @param keepChecks see {@link LocalRegistrar#register}
      * @return empty if another request has deregistered the instance meanwhile
      */
     public Future<Optional<ServiceInstance>> register(
             Permit permit, ServiceDefinition given, IdScope scope, boolean keepChecks) {
-        CallerHost caller = CallerHost.of(permit);
-        Function<List<LocalService>, Future<Optional<ServiceInstance>>> register = same -> {
-            ServiceDefinition placed = caller.place(given);
-            var definition = withDefaults(withId(keepChecks ? merged(placed, same) : placed, scope, same), zone);
-            List<LocalService> replaced = replacedBy(definition, same);
-            List<String> affected = replaced.stream().map(LocalViews::name).toList();
-            return permit.requireAffected(affected)
-                    .compose(owner -> write(permit, definition, keepChecks, replaced))
-                    .compose(written -> deregisterOthers(permit, definition).map(written));
-        };
         return permit.register(
-                given.name(), () -> finder.withId(given.registeredId()).compose(register));
-    }
-
-    /** Keeps what a client cannot write back if it knows only weights by status: a finer weight, the TTL, the warm-up, named ports, and the default check. */
-    private static ServiceDefinition merged(ServiceDefinition given, List<LocalService> sameId) {
-        ServiceDefinition.Builder merged = given.toBuilder();
-        for (LocalService same : sameId) {
-            ServiceInstance earlier = same.instance();
-            if (LocalViews.sharesIds(same) && earlier.service().equals(given.name())) {
-                merged.ttl(Duration.ofSeconds(earlier.ttlSeconds()));
-                if (!given.attributes().warmUp().isSet()) {
-                    merged.warmUp(WarmUp.of(earlier).time());
-                }
-                merged.portCheck(
-                        given.port() != 0 && !earlier.details().checks().isEmpty());
-                if (given.port() == earlier.port() && given.attributes().ports().isEmpty()) {
-                    merged.attributes(sent -> sent.withPorts(earlier.ports()));
-                }
-                if (StatusWeights.of(earlier.weight()).equals(given.attributes().weights())) {
-                    merged.weight(earlier.weight());
-                }
-            }
-        }
-        return merged.build();
-    }
-
-    /** An instance keeps its label, and so its traffic and its drain, if it is registered again in the other scope or by label. */
-    private ServiceDefinition withId(ServiceDefinition given, IdScope scope, List<LocalService> same) {
-        String id = given.registeredId();
-        String ofService = Labels.of(id);
-        Supplier<String> ofAgent = () -> Labels.ofInstance(id, agent);
-        Optional<ServiceInstance> earlier = same.stream()
-                .map(LocalService::instance)
-                .filter(one -> one.service().equals(given.name()))
-                .filter(one -> one.id().equals(ofService) || one.id().equals(ofAgent.get()))
-                .findFirst();
-        String label =
-                earlier.map(ServiceInstance::id).orElseGet(() -> scope == IdScope.AGENT ? ofAgent.get() : ofService);
-        String registeredId = earlier.map(ServiceInstance::registeredId)
-                .filter(Predicate.not(id::equalsIgnoreCase))
-                .orElse(id);
-        String name = earlier.map(ServiceInstance::registeredName)
-                .filter(known -> given.attributes().name().isEmpty() && !known.equalsIgnoreCase(given.name()))
-                .orElse(given.attributes().name());
-        return given.toBuilder()
-                .id(label)
-                .attributes(all -> all.withNames(name, registeredId.equals(label) ? "" : registeredId))
-                .build();
-    }
-
-    private static IdScope scopeOf(ServiceDefinition definition) {
-        return Labels.of(definition.registeredId()).equals(definition.id()) ? IdScope.SERVICE : IdScope.AGENT;
-    }
-
-    private static List<LocalService> replacedBy(ServiceDefinition definition, List<LocalService> sameId) {
-        return sameId.stream()
-                .filter(other -> other.instance().registeredId().equalsIgnoreCase(definition.registeredId()))
-                .filter(other -> LocalViews.name(other).equals(definition.name())
-                        || (scopeOf(definition) == IdScope.AGENT && !LocalViews.sharesIds(other)))
-                .toList();
-    }
-
-    private Future<Optional<ServiceInstance>> write(
-            Permit permit, ServiceDefinition definition, boolean keepChecks, List<LocalService> replaced) {
-        replaced.forEach(Registrar::requireNotConfigured);
-        String name = definition.name();
-        String label = Objects.requireNonNull(definition.id());
-        boolean isNew = replaced.stream().map(LocalViews::name).noneMatch(name::equals);
-        return local.registrar()
-                .register(definition, keepChecks, permit.user())
-                .compose(saved -> table.awaitAccepted(name, label)
-                        .compose(accepted -> local.instances().find(name, label))
-                        .map(found -> found.map(written -> requireOwned(written, definition)))
-                        .recover(refusal -> isNew
-                                ? remove(permit, name, label).transform(undone -> Future.failedFuture(refusal))
-                                : Future.failedFuture(refusal)));
-    }
-
-    private static void requireNotConfigured(LocalService service) {
-        if (service.configured()) {
-            throw new InvalidServiceException(
-                    "service ID \"" + service.instance().registeredId()
-                            + "\" is defined by the agent's flags or services file: change it there, or use another ID");
-        }
-    }
-
-    /** In the scope of an agent, only agents with one name conflict. The caller cannot correct that, so its instance waits. */
-    private static ServiceInstance requireOwned(LocalService written, ServiceDefinition definition) {
-        if (written.state() == RegistrationState.CONFLICT && scopeOf(definition) == IdScope.SERVICE) {
-            String taken = "another agent or an external service has the id " + definition.registeredId();
-            String nat = written.ownAddress() || definition.id() != null
-                    ? ""
-                    : "; in a container behind NAT, register the address of its host and the published port instead";
-            throw new RejectedException(
-                    409, taken + " in this service: deregister that instance, or use another id" + nat);
-        }
-        return written.instance();
-    }
-
-    /** Deregisters the instances that had the id of a registration. */
-    private Future<?> deregisterOthers(Permit permit, ServiceDefinition kept) {
-        return finder.withId(kept.registeredId())
-                .compose(same -> permit.requireAny(replacedBy(kept, same), LocalViews::name))
-                .compose(same -> Future.join(same.stream()
-                        .filter(other -> !other.configured())
-                        .map(LocalService::instance)
-                        .filter(other -> !kept.name().equals(other.service())
-                                || !other.id().equals(kept.id()))
-                        .map(other -> remove(permit, other.service(), other.id()))
-                        .toList()));
+                given.name(),
+                () -> new Registration(permit, CallerHost.of(permit).place(given), zone, agent, scope, keepChecks)
+                        .run(local.registrar(), table, (service, label) -> remove(permit, service, label)));
     }
 
     /** Replaces the settings of the node and the configured services, or fails and keeps both. */

@@ -2,7 +2,6 @@ package dev.rollcall.agent.discovery.registration;
 
 import dev.rollcall.registry.core.register.LocalInstances;
 import dev.rollcall.registry.core.register.LocalService;
-import dev.rollcall.registry.core.register.RegistrationRefusedException;
 import dev.rollcall.registry.core.register.UnknownServiceException;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ReadBarrier;
@@ -17,14 +16,23 @@ import java.util.function.Function;
  */
 record TableSync(LocalInstances instances, Lookup table, ReadBarrier barrier) {
     /** The change itself does not depend on the store, which may be slow. */
-    private static final long MAX_WAIT_MS = 2_000;
+    static final long MAX_WAIT_MS = 2_000;
 
     /**
      * Completes when lookups show the current state of a local instance, after two seconds, or at once if the store is
      * unavailable. Never fails.
      */
     Future<Void> await(String service, String id) {
-        return awaitAccepted(service, id).otherwiseEmpty();
+        if (!isCurrent()) {
+            return Future.succeededFuture();
+        }
+        return instances
+                .awaitWritten(service, id, MAX_WAIT_MS)
+                .compose(
+                        revision -> awaitRevision(service, revision),
+                        cause -> cause instanceof UnknownServiceException
+                                ? awaitGone(service, id)
+                                : Future.succeededFuture());
     }
 
     /** Changes an instance and waits like {@link #await}. Returns the instance as it was found. */
@@ -45,19 +53,14 @@ record TableSync(LocalInstances instances, Lookup table, ReadBarrier barrier) {
                 .mapEmpty();
     }
 
-    /** Like {@link #await}, but fails with {@link RegistrationRefusedException}. */
-    Future<Void> awaitAccepted(String service, String id) {
-        if (table.freshness() != Freshness.CURRENT) {
-            return Future.succeededFuture();
-        }
-        return instances
-                .awaitWritten(service, id, MAX_WAIT_MS)
-                .compose(revision -> barrier.awaitRevision(service, revision, MAX_WAIT_MS))
-                .recover(cause -> cause instanceof UnknownServiceException
-                        ? awaitGone(service, id)
-                        : cause instanceof RegistrationRefusedException
-                                ? Future.failedFuture(cause)
-                                : Future.succeededFuture());
+    /** Whether the store is available, so that a change is worth waiting for. */
+    boolean isCurrent() {
+        return table.freshness() == Freshness.CURRENT;
+    }
+
+    /** Completes when lookups of a service show a revision, or after two seconds. Never fails. */
+    Future<Void> awaitRevision(String service, long revision) {
+        return barrier.awaitRevision(service, revision, MAX_WAIT_MS).otherwiseEmpty();
     }
 
     /** The end of a lease has no revision that this agent knows. */

@@ -30,6 +30,12 @@ public final class LocalInstances {
                 () -> Future.succeededFuture(registrations.find(service, id).map(OwnedInstance::view)));
     }
 
+    /** Returns the instances of all services that have this id, as their label or as registered. */
+    public Future<List<LocalService>> withId(String id) {
+        return loop.call(() -> Future.succeededFuture(
+                registrations.withId(id).stream().map(OwnedInstance::view).toList()));
+    }
+
     /**
      * Waits until the store has the current state of an instance, or nothing can be written for it. Fails with {@link
      * RegistrationRefusedException}, or after the timeout.

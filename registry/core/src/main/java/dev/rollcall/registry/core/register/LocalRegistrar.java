@@ -8,6 +8,8 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Registers, changes and deregisters the instances of this agent. Thread-safe;
@@ -41,12 +43,13 @@ public final class LocalRegistrar {
      * @param keepChecks whether checks of a registered instance stay if the definition has none with their id
      */
     public Future<Void> register(ServiceDefinition definition, boolean keepChecks, String user) {
-        String id = String.valueOf(definition.id());
-        BooleanSupplier change = () -> registrations.register(definition, keepChecks, user);
-        if (site.refusal() == null) {
-            return redefine(definition.name(), id, change);
-        }
-        return site.admit(definition.name()).compose(renamed -> redefine(definition.name(), id, change));
+        return command(definition.name(), own -> own.register(definition, keepChecks, user));
+    }
+
+    /** Runs a registration of a service as one task on the loop, unless this agent may register nothing. */
+    public <T> Future<T> command(String service, Function<LocalCommand, Future<T>> task) {
+        Supplier<Future<T>> run = () -> task.apply(new LocalCommand(registrations, this));
+        return site.refusal() == null ? loop.call(run) : site.admit(service).compose(renamed -> loop.call(run));
     }
 
     /**
@@ -85,11 +88,13 @@ public final class LocalRegistrar {
 
     /** Runs a change of the definition of an instance, which returns whether anything has changed, and saves it. */
     Future<Void> redefine(String service, String id, BooleanSupplier change) {
-        return loop.call(() -> {
-            if (change.getAsBoolean()) {
-                saves.changed(registrations.require(service, id), true);
-            }
-            return saves.save();
-        });
+        return loop.call(() -> redefineNow(service, id, change));
+    }
+
+    Future<Void> redefineNow(String service, String id, BooleanSupplier change) {
+        if (change.getAsBoolean()) {
+            saves.changed(registrations.require(service, id), true);
+        }
+        return saves.save();
     }
 }

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.core.register;
 
+import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.core.register.OwnedInstance.Source;
 import dev.rollcall.registry.model.CheckAction;
@@ -36,7 +37,11 @@ final class Registrations {
     private final Set<OwnedInstance> all = new LinkedHashSet<>();
     private final RegistrationIndex byName =
             new RegistrationIndex(definition -> Set.of(definition.name() + "/" + definition.id()));
-    private final List<RegistrationIndex> indexes = new ArrayList<>(List.of(byName));
+    /** A saved service can have a label from another name of the agent. */
+    private final RegistrationIndex byId = new RegistrationIndex(
+            definition -> Set.copyOf(List.of(String.valueOf(definition.id()), Labels.of(definition.registeredId()))));
+
+    private final List<RegistrationIndex> indexes = new ArrayList<>(List.of(byName, byId));
     /** Completes when an instance has been deregistered, by service and id. */
     private final Map<String, Future<Void>> leaving = new HashMap<>();
     /** Saved maintenance modes of instances whose id is not known yet, because it depends on their address. */
@@ -411,6 +416,10 @@ final class Registrations {
 
     Optional<OwnedInstance> find(String service, String id) {
         return byName.find(service + "/" + id).stream().findFirst();
+    }
+
+    List<OwnedInstance> withId(String id) {
+        return byId.find(Labels.of(id));
     }
 
     private void startAfterDeparture(OwnedInstance added, String key) {

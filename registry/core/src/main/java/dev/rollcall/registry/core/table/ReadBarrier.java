@@ -23,6 +23,10 @@ public final class ReadBarrier {
 
     /** Completes when lookups of a service show its change at {@code revision}. Fails after the timeout. */
     public Future<Void> awaitRevision(String service, long revision, long timeoutMs) {
+        TableSnapshot snapshot = table.snapshot();
+        if (snapshot.holdsAll() && revision > 0 && snapshot.revision() >= revision) {
+            return Future.succeededFuture();
+        }
         return await(() -> table.scope().hasReached(service, revision), timeoutMs);
     }
 
