@@ -118,8 +118,10 @@ final class Host {
         // The killed run still holds the lock of its directory, because it shares this JVM.
         Path next = world.newDirectory().resolve(savedServices.getFileName());
         try {
-            if (keepFiles && Files.exists(savedServices)) {
-                Files.copy(savedServices, next);
+            for (String name : List.of("services.json", "services.json.journal")) {
+                if (keepFiles && Files.exists(savedServices.resolveSibling(name))) {
+                    Files.copy(savedServices.resolveSibling(name), next.resolveSibling(name));
+                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
