@@ -1,6 +1,12 @@
 package dev.rollcall.registry.core.register;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.rollcall.client.balance.Backoff;
+import dev.rollcall.registry.core.register.Situation.EarlierRun;
+import dev.rollcall.registry.core.register.Situation.Goal;
+import dev.rollcall.registry.core.register.Situation.Request;
+import dev.rollcall.registry.core.register.Situation.Step;
 import dev.rollcall.registry.core.store.InstanceWrites;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
@@ -30,8 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the keys of one instance in the store as its registration wants them. Health checks, lease renewals and watch
- * events only trigger {@link #reconcile}, which compares the desired state with the last known state of the store and
- * performs one step. One step runs at a time. Confined to its loop.
+ * events only trigger {@link #reconcile}, which performs the one step that follows from the {@link Situation}. One step runs at a time. Confined to its loop.
  *
  * <p>Both keys change in one transaction, on condition that they are unchanged since the last read and are absent or
  * owned by this agent. If the definition changes, the
@@ -53,7 +58,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private final Backoff backoff;
     private AgentIdentity agent;
-    private EarlierRun earlierRun = EarlierRun.UNKNOWN;
+    private EarlierRun earlierRun = EarlierRun.UNEXAMINED;
     private Progress progress = Progress.UNSETTLED;
 
     private RegistrationState state = RegistrationState.WAITING;
@@ -83,30 +88,11 @@ final class InstanceReconciler implements SharedLease.Holder {
         STOPPED
     }
 
-    /** What the first read of the keys has shown about an earlier run of the agent. */
-    private enum EarlierRun {
-        UNKNOWN,
-        /** There was none, or it has left its record to expire. */
-        ENDED,
-        /** It has ended with a {@link Handover} of this instance. */
-        HANDED_OVER
-    }
-
     /** A further condition of a write is false. The keys are known, so only the back-off leads to another attempt. */
     private static final class SupersededException extends RuntimeException {
         SupersededException() {
             super("the definition or the checker of the external service has changed", null, false, false);
         }
-    }
-
-    enum Goal {
-        /** The address is unknown. Nothing is written, because another host may use the previous one. */
-        UNCHANGED,
-        /** No record. */
-        ABSENT,
-        /** A record, but its status is not known yet: a healthy record of an earlier run stays until then. */
-        PRELIMINARY,
-        PRESENT
     }
 
     InstanceReconciler(OwnedInstance.Shared shared, OwnedInstance desired) {
@@ -415,57 +401,91 @@ final class InstanceReconciler implements SharedLease.Holder {
         if (!desired.readyToWrite().isComplete()) {
             return desired.readyToWrite().compose(ready -> step());
         }
-        if (shared.siteRefusal() != null) {
-            return leaveSite();
-        }
+        return shared.siteRefusal() == null ? decide(wanted) : leaveSite();
+    }
+
+    private Future<Void> decide(ServiceInstance wanted) {
         ServiceInstance stored = storedInstance();
-        if (earlierRun == EarlierRun.UNKNOWN && !keys.isAssumed()) {
-            adjustEpoch(stored);
-            wanted = desired.instance(agent);
+        Pair record = stored == null ? null : keys.instance().pair();
+        InstanceRequest request = record == null ? null : InstanceRequest.in(record.value());
+        // While no agent is elected, several checkers may write, so the override in the record counts.
+        boolean standsIn = shared.conditions().get().stream().anyMatch(fence -> fence.modRevision() == 0);
+        Step next = new Situation(
+                        desired.goal(),
+                        wanted,
+                        stored,
+                        earlierRun == EarlierRun.UNEXAMINED && keys.isAssumed() ? EarlierRun.ASSUMED_NONE : earlierRun,
+                        progressOf(request),
+                        standsIn && adoptedRevision != storedRevision(),
+                        shared.leases().handoverLease() != 0)
+                .next();
+        if (next != Step.EXAMINE && next != Step.GIVE_WAY) {
+            endConflict();
+            appliedRequest = request == null ? null : appliedRequest;
         }
-        if (stored != null && !owns(stored)) {
-            return desired.giveWayTo(stored) ? Future.succeededFuture() : handleConflict(stored, wanted);
+        return switch (next) {
+            case EXAMINE -> {
+                adjustEpoch(stored);
+                yield decide(desired.instance(agent));
+            }
+            case GIVE_WAY -> giveWay(requireNonNull(stored), wanted);
+            case ADOPT -> adopt(requireNonNull(stored));
+            case ACCEPT_REQUEST -> accept(requireNonNull(request), requireNonNull(record));
+            case APPLY_REQUEST -> apply(requireNonNull(request));
+            case WITHDRAW -> {
+                state = RegistrationState.WAITING;
+                yield leaveLeases(0);
+            }
+            case WAIT -> {
+                noteDeletion();
+                yield Future.succeededFuture();
+            }
+            case KEEP -> writeAsOwner(requireNonNull(stored), wanted.ttlSeconds());
+            case WRITE -> {
+                noteDeletion();
+                yield writeAsOwner(wanted, wanted.ttlSeconds());
+            }
+        };
+    }
+
+    /** A request with a key asks only for the reply. */
+    private Request progressOf(@Nullable InstanceRequest request) {
+        if (request == null || request.reply() == null) {
+            return request == null ? Request.NONE : Request.NEW;
         }
+        return request.publicKey().isEmpty() && !request.equals(appliedRequest) ? Request.ACCEPTED : Request.DONE;
+    }
+
+    private void endConflict() {
         if (conflictingAgent != null) {
             conflictingAgent = null;
             shared.owner().conflictChanged();
         }
-        // While no agent is elected, several checkers may write, so the override in the record counts.
-        boolean standsIn = shared.conditions().get().stream().anyMatch(fence -> fence.modRevision() == 0);
-        if (stored != null && standsIn && adoptedRevision != storedRevision()) {
-            adoptedRevision = storedRevision();
-            appliedRequest = null;
-            desired.adopt(stored);
-            return step();
-        }
-        Pair record = stored == null ? null : keys.instance().pair();
-        InstanceRequest request = record == null ? null : InstanceRequest.in(record.value());
-        if (record != null && request != null && request.reply() == null) {
-            return accept(request, record);
-        }
-        if (request == null) {
-            appliedRequest = null;
-        } else if (request.publicKey().isEmpty() && !request.equals(appliedRequest)) {
-            appliedRequest = request;
-            Instant now = Instant.ofEpochMilli(loop.currentTimeMillis());
-            return desired.override(request.change().receivedAt(now)).compose(saved -> step());
-        }
-        Goal goal = desired.goal();
-        if (goal == Goal.ABSENT) {
-            state = RegistrationState.WAITING;
-            return leaveLeases(0);
-        }
+    }
+
+    private Future<Void> giveWay(ServiceInstance stored, ServiceInstance wanted) {
+        return desired.giveWayTo(stored) ? Future.succeededFuture() : handleConflict(stored, wanted);
+    }
+
+    private Future<Void> adopt(ServiceInstance stored) {
+        adoptedRevision = storedRevision();
+        appliedRequest = null;
+        desired.adopt(stored);
+        return step();
+    }
+
+    private Future<Void> apply(InstanceRequest request) {
+        appliedRequest = request;
+        Instant now = Instant.ofEpochMilli(loop.currentTimeMillis());
+        return desired.override(request.change().receivedAt(now)).compose(saved -> step());
+    }
+
+    private void noteDeletion() {
         if (keys.recordDeleted() && state == RegistrationState.REGISTERED) {
             state = RegistrationState.WAITING;
             loggedStatus = null;
             LOG.warn("{}: instance record was deleted from the store, registering again", this);
         }
-        // Two primaries are worse than none, so a lost tag does not wait for the other checks.
-        boolean waits = goal == Goal.PRELIMINARY && (stored == null || !CheckTags.isAnyLost(stored, wanted));
-        if (shared.isExternal()) {
-            return waits && awaitsProbes(stored, wanted, request) ? Future.succeededFuture() : write(wanted, null, 0);
-        }
-        return writeUnderLease(wanted, waits ? stored : null);
     }
 
     /**
@@ -485,33 +505,15 @@ final class InstanceReconciler implements SharedLease.Holder {
         return leaveLeases(0).compose(left -> shared.site().unlessRefused(toString()));
     }
 
-    /** An external record says more than a checker without results knows. A missing one may have been deleted as dead. */
-    private static boolean awaitsProbes(
-            @Nullable ServiceInstance stored, ServiceInstance wanted, @Nullable InstanceRequest request) {
-        if (stored == null) {
-            return wanted.isEndpoint();
+    /** Writes under the lease that the instance needs. An external service has none. */
+    private Future<Void> writeAsOwner(ServiceInstance instance, int ttlSeconds) {
+        if (shared.isExternal()) {
+            return write(instance, null, 0);
         }
-        return request == null
-                && stored.details().override().equals(wanted.details().override());
-    }
-
-    /** @param stored the record, as long as some checks have no result; otherwise null */
-    private Future<Void> writeUnderLease(ServiceInstance wanted, @Nullable ServiceInstance stored) {
-        ServiceInstance earlier =
-                stored != null && stored.agent().epoch() < agent.epoch() && stored.isEndpoint() ? stored : null;
-        boolean handedOver = earlierRun == EarlierRun.HANDED_OVER;
-        // After a handover the checks continue with their statuses, so only a new one has to be awaited.
-        ServiceInstance instance =
-                earlier != null && (!handedOver || wanted.status() == Status.STARTING) ? earlier : wanted;
         if (shared.leases().handoverLease() != 0) {
             return write(instance, null, shared.leases().handoverLease());
         }
-        if (earlier != null && !handedOver) {
-            // A restarted agent must not take a healthy service out of traffic. The record of the previous run stays
-            // until the first probes complete or its lease expires.
-            return Future.succeededFuture();
-        }
-        SharedLease lease = join(wanted.ttlSeconds());
+        SharedLease lease = join(ttlSeconds);
         // Evaluate the keys again after a grant, because another agent may have taken them meanwhile.
         return lease.id() == 0 ? lease.grant().compose(ignored -> step()) : write(instance, lease, lease.id());
     }
@@ -521,9 +523,8 @@ final class InstanceReconciler implements SharedLease.Holder {
         return stored != null && owns(stored) ? stored : null;
     }
 
-    /** An external service belongs to the agent that checks it. */
     private boolean owns(ServiceInstance stored) {
-        return stored.details().origin() == shared.origin() && (shared.isExternal() || agent.owns(stored.agent()));
+        return Situation.owns(shared.origin(), agent, stored);
     }
 
     private Future<Void> accept(InstanceRequest request, Pair record) {
@@ -559,7 +560,7 @@ final class InstanceReconciler implements SharedLease.Holder {
 
     private void updateKeys(ServiceInstance instance) {
         if (keys.follow(instance.service(), instance.id())) {
-            earlierRun = EarlierRun.UNKNOWN;
+            earlierRun = EarlierRun.UNEXAMINED;
         }
     }
 
@@ -613,7 +614,7 @@ final class InstanceReconciler implements SharedLease.Holder {
             if (result.result().succeeded()) {
                 keys.instance().applyWrite(revision, wanted.get(0));
                 keys.endpoint().applyWrite(revision, wanted.get(1));
-                earlierRun = earlierRun == EarlierRun.UNKNOWN ? EarlierRun.ENDED : earlierRun;
+                earlierRun = earlierRun == EarlierRun.UNEXAMINED ? EarlierRun.ENDED : earlierRun;
                 markRegistered(instance);
             }
             if (!result.result().succeeded() || keys.isKnownAfter(revision)) {

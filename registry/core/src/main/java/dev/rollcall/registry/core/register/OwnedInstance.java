@@ -5,7 +5,7 @@ import dev.rollcall.registry.core.checks.HealthChecks;
 import dev.rollcall.registry.core.checks.Probes;
 import dev.rollcall.registry.core.checks.ReportedStatus;
 import dev.rollcall.registry.core.register.InstanceModes.Drain;
-import dev.rollcall.registry.core.register.InstanceReconciler.Goal;
+import dev.rollcall.registry.core.register.Situation.Goal;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
 import dev.rollcall.registry.core.table.TableReview;
