@@ -300,7 +300,7 @@ class OnDemandTableTest {
         int one = callsDuring(ofMinutes(2));
         IntStream.range(1, 15).forEach(i -> subscribe("s" + i));
         assertEquals(one, callsDuring(ofMinutes(2)));
-        assertTrue(table.ageMs() <= Freshness.OLD_AFTER_MS / 2);
+        assertTrue(table.ageMs() <= 5_000);
     }
 
     @Test

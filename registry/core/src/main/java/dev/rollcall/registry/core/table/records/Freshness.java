@@ -2,7 +2,7 @@ package dev.rollcall.registry.core.table.records;
 
 /** How current a list is, from the best state to the worst. */
 public enum Freshness {
-    /** A quorum has confirmed the list in the last ten seconds, and the store responds. */
+    /** A quorum has confirmed the list in the last nine seconds, and the store responds. */
     CURRENT,
     /** The last call to the store has failed, for example during an election. */
     INTERRUPTED,
@@ -13,8 +13,8 @@ public enum Freshness {
     /** The agent has read the list from its disk. */
     SAVED;
 
-    /** The store is probed every 5 s, so at this age at least one probe has failed. */
-    public static final long OLD_AFTER_MS = 10_000;
+    /** A renewal or a probe confirms the lists at least every 5 s, so at this age one has had no response for 4 s. */
+    public static final long OLD_AFTER_MS = 9_000;
 
     /** Whether this state is the given one, or a worse one. */
     public boolean isAtBest(Freshness limit) {

@@ -28,7 +28,7 @@ final class HeldServices implements ListAge {
     static final long UNUSED_MS = 300_000;
     private static final long PROBE_INTERVAL_MS = 5_000;
     /** Content of this age needs no probe yet: the next one would come before it is outdated. */
-    private static final long CONFIRMED_MS = 4_000;
+    private static final long CONFIRMED_MS = 3_700;
     /** Memory of a feed with its watch; estimated from its objects. */
     private static final int FEED_BYTES = 2_500;
 
