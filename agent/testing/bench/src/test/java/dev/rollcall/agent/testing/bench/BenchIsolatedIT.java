@@ -26,7 +26,7 @@ class BenchIsolatedIT {
     @Test
     void measuresLookupsAndRegistrations(@TempDir Path directory) throws Exception {
         List.of("wrk", "h2load").forEach(Program::assume);
-        String table = BenchIT.runWithOwnServers(directory, "nacos", "--rounds=1", "--seconds=1");
+        String table = BenchIT.runWithOwnServers(directory, "nacos", "--rounds=1", "--seconds=1", "--rest=1");
         assertEquals(8, count(table, "\\| [^|]+: per s \\| [1-9][\\d,]* \\|"), table);
         assertEquals(2, count(table, "\\| [^|]+ MiB \\| [1-9][\\d,]* \\|"), table);
     }

@@ -72,6 +72,9 @@ public final class NacosBenchmark extends ServersCommand {
             description = "seconds of lookups before each round of them" + DEFAULT)
     private int warmUp = 1;
 
+    @Option(names = "--rest", paramLabel = "S", description = "seconds until the memory is measured" + DEFAULT)
+    private int restSeconds = 45;
+
     private interface Load {
         HttpGenerator.Result run(int seconds) throws IOException, InterruptedException;
     }
@@ -171,7 +174,7 @@ public final class NacosBenchmark extends ServersCommand {
     private void rest(Product product, Path directory, MedianTable table) throws IOException, InterruptedException {
         try (RegistryServer server = new RegistryServer(product, directory, false)) {
             server.start(INSTANCES_AT_REST);
-            TimeUnit.SECONDS.sleep(seconds);
+            TimeUnit.SECONDS.sleep(restSeconds);
             table.add(product.name(), "private memory at rest, MiB", 0, ProcFiles.anonymousMib(server.pid()));
             table.add(product.name(), "resident memory at rest, MiB", 0, ProcFiles.residentMib(server.pid()));
         }
