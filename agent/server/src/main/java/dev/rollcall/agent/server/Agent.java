@@ -39,7 +39,6 @@ import dev.rollcall.agent.store.port.MemberRemovedException;
 import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.storeclient.ClientOptions;
 import dev.rollcall.agent.transport.call.Backend;
-import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.HostResolver;
 import dev.rollcall.agent.transport.net.LostNetwork;
@@ -474,19 +473,15 @@ public final class Agent {
             Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
         Router router = Router.router(vertx);
         MemberList members = new MemberList(created.discovery().ownBackend(), created.probes());
-        RouteGuard guard = new RouteGuard(created.discovery().gate(), strangers(created));
-        OperatorRoutes.mount(vertx, router, config.hostNames(), guard::mountOn, created.health(), metrics, members);
+        new RouteGuard(created.discovery().gate(), strangers(created)).mountOn(router, config.hostNames());
         created.discovery().mountOn(router);
+        OperatorRoutes.mount(vertx, router, created.health(), metrics, members);
         diagnostics.mountOn(router);
         MonitorRoute.mountOn(router, created.discovery()::requireRoot);
         new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);
         gateway.mountOn(router);
         page.mountOn(router);
-        Handler<HttpServerRequest> handler = router;
-        for (LookupShortcut.Route lookup : created.discovery().lookups()) {
-            handler = new LookupShortcut(vertx, config.hostNames(), guard::mountOn, lookup, handler);
-        }
-        return handler;
+        return router;
     }
 
     /** Transfers leadership, deregisters the services or hands them over, and closes all components. */

@@ -33,7 +33,6 @@ import dev.rollcall.agent.server.join.LocalBridges;
 import dev.rollcall.agent.server.join.SavedAuthentication;
 import dev.rollcall.agent.storeclient.EtcdClient;
 import dev.rollcall.agent.transport.call.Backend;
-import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.agent.transport.http.request.VoterClient;
 import dev.rollcall.agent.transport.net.HostAddress;
@@ -110,9 +109,7 @@ public final class Discovery {
     private final History history;
     private final RemoteOperations operations;
     private final KvRoutes consulKeys;
-    private final EurekaRoutes eureka;
     private final List<Consumer<Router>> routes;
-    private final List<LookupShortcut.Route> lookups = new ArrayList<>();
     private final List<CatchUp> catchUps = new ArrayList<>();
     private final Vertx vertx;
 
@@ -201,8 +198,7 @@ public final class Discovery {
         var zone = settings.dns();
         AgentInfo info = new AgentInfo(
                 agentId, host, table::directory, role::holdsStore, self, members::get, zone.listen(), zone.domain());
-        this.routes = routes(config, role, info, blockingQueries, maxWaiting, new LimitMetrics(metrics));
-        this.eureka = new EurekaRoutes(vertx, operations.registrar(), table, catalog, gate, metrics);
+        this.routes = routes(config, role, info, blockingQueries, maxWaiting, metrics);
         xdsMetrics(metrics);
         metrics.gauge("rollcall_admission_wait_seconds", () -> queuedMs() / 1e3)
                 .help("For how long this agent has been waiting in the queue of its voter; 0 if it is not.");
@@ -226,7 +222,8 @@ public final class Discovery {
             AgentInfo info,
             BlockingQueries blockingQueries,
             long maxWaiting,
-            LimitMetrics limits) {
+            Metrics metrics) {
+        LimitMetrics limits = new LimitMetrics(metrics);
         EndpointTable table = registry.table();
         LocalServices services = registry.services();
         Registrar registrar = operations.registrar();
@@ -271,16 +268,21 @@ public final class Discovery {
         limits.capacity(table.status(), capacity, role::holdsStore);
         limits.protection(table.all(), table.review());
         limits.sites(table.all());
-        lookups.addAll(List.of(operations.registration(), lists.lookup(), consul.lookup()));
+        EurekaRoutes eureka = new EurekaRoutes(vertx, registrar, table, catalog, gate, metrics);
+        // A router tries its routes in this order, so those of frequent requests come first.
         return List.of(
+                lists::mountLookup,
+                consul::mountLookup,
+                eureka::mountOn,
+                dns.httpRoute(gate)::mountOn,
+                operations.instanceRoutes()::mountOn,
                 lists::mountOn,
                 historyRoutes::mountOn,
                 consul::mountOn,
                 consulKeys::mountOn,
-                dns.httpRoute(gate)::mountOn,
                 new SiteRoutes(table, table.sites(), catalog, operations.reader(), gate)::mountOn,
                 new ForecastRoutes(table.status(), table.sites(), catalog, operations.agentRoutes(), gate)::mountOn,
-                operations::mountOn);
+                operations.agentRoutes()::mountOn);
     }
 
     private void xdsMetrics(Metrics metrics) {
@@ -385,14 +387,9 @@ public final class Discovery {
         return history;
     }
 
-    List<LookupShortcut.Route> lookups() {
-        return lookups;
-    }
-
     /** Adds all HTTP routes to a router. */
     void mountOn(Router router) {
         routes.forEach(route -> route.accept(router));
-        eureka.mountOn(router);
     }
 
     /** Adds the gRPC services. */

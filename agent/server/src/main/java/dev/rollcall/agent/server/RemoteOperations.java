@@ -11,7 +11,6 @@ import dev.rollcall.agent.discovery.sites.SiteConnector;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.server.config.ConfiguredRole;
 import dev.rollcall.agent.server.config.flags.OpenListeners;
-import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.net.HostResolver;
 import dev.rollcall.registry.core.Registry;
 import dev.rollcall.registry.core.agents.AgentList;
@@ -52,7 +51,6 @@ import dev.rollcall.registry.platform.settings.HttpUrl;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
-import io.vertx.ext.web.Router;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -267,13 +265,8 @@ final class RemoteOperations {
         return nodes;
     }
 
-    LookupShortcut.Route registration() {
-        return instanceRoutes.registration();
-    }
-
-    void mountOn(Router router) {
-        instanceRoutes.mountOn(router);
-        agentRoutes.mountOn(router);
+    InstanceRoutes instanceRoutes() {
+        return instanceRoutes;
     }
 
     /** A cluster without services, client agents and settings of nodes has no keys of its own. Until then, the member list names its agents. */

@@ -1,7 +1,9 @@
 package dev.rollcall.agent.server;
 
+import dev.rollcall.agent.adapters.http.operator.OperatorRoutes;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.server.identity.Strangers;
+import dev.rollcall.agent.transport.http.PathPrefixes;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
@@ -11,22 +13,23 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 
 /**
- * Refuses strangers before any route gets their requests, so that a new route is protected without doing anything. The routes of
- * health, version and metrics precede it.
+ * Refuses strangers before any route gets their requests, so that a new route is protected without doing anything. It does not get
+ * the requests for health, version and metrics.
  */
 record RouteGuard(Gate gate, Strangers strangers) {
     /**
      * The paths that it lets pass, with all below them. The files of the web page contain no data. The store checks each call of
      * etcd's API, which has the login, and of Consul's keys and sessions.
      */
-    private static final List<String> UNGUARDED =
-            List.of("/livez", "/readyz", "/ui", "/v3", "/v3beta", "/v1/kv", "/v1/txn", "/v1/session");
+    private static final PathPrefixes UNGUARDED =
+            new PathPrefixes("/ui", "/v3", "/v3beta", "/v1/kv", "/v1/txn", "/v1/session");
 
-    void mountOn(Router router) {
-        strangers.mountOn(router);
-        // The only API that takes a password in each request.
-        router.route("/eureka/*").handler(context -> gate.logIn(ApiRequest.of(context), !reads(context)));
-        router.route().handler(this::check);
+    /** The only API that takes a password in each request. */
+    private static final PathPrefixes WITH_PASSWORDS = new PathPrefixes("/eureka");
+
+    /** Mounts the first route of a router. */
+    void mountOn(Router router, List<String> hostNames) {
+        OperatorRoutes.mountGuard(router, hostNames, this::check);
         // For the routes that have no errors of their own.
         router.route().last().failureHandler(context -> {
             if (context.failure() instanceof RejectedException refusal) {
@@ -38,20 +41,19 @@ record RouteGuard(Gate gate, Strangers strangers) {
     }
 
     private void check(RoutingContext context) {
-        if (isUnguarded(context.normalizedPath())) {
+        if (!strangers.admits(context)) {
+            return;
+        }
+        String path = context.normalizedPath();
+        ApiRequest request = ApiRequest.of(context);
+        boolean reads = reads(context);
+        if (UNGUARDED.contains(path) || path.equals("/")) {
             context.next();
+        } else if (WITH_PASSWORDS.contains(path)) {
+            request.proceed(gate.logIn(request, !reads).compose(loggedIn -> gate.admit(request, reads)));
         } else {
-            gate.admit(ApiRequest.of(context), reads(context));
+            request.proceed(gate.admit(request, reads));
         }
-    }
-
-    private static boolean isUnguarded(String path) {
-        for (String prefix : UNGUARDED) {
-            if (path.startsWith(prefix) && (path.length() == prefix.length() || path.charAt(prefix.length()) == '/')) {
-                return true;
-            }
-        }
-        return path.equals("/");
     }
 
     private static boolean reads(RoutingContext context) {

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +58,7 @@ public final class Gate {
      * @param isCertified whether its connection has a verified certificate, with or without the name of a user
      * @param challenge asks the client for credentials
      */
-    record Request(Caller caller, boolean isTrusted, boolean isCertified, String route, Runnable challenge) {
+    record Request(Caller caller, boolean isTrusted, boolean isCertified, Supplier<String> route, Runnable challenge) {
         /** Whether it may look up without being a user, unless lookups need read permission. */
         boolean isInsider() {
             return isTrusted || isCertified;
@@ -69,7 +70,7 @@ public final class Gate {
     }
 
     private Request request(ApiRequest http) {
-        return new Request(caller(http), isTrusted(http), isCertified(http), http.route(), http::challenge);
+        return new Request(caller(http), isTrusted(http), isCertified(http), http::route, http::challenge);
     }
 
     private boolean isTrusted(ApiRequest http) {
@@ -96,8 +97,7 @@ public final class Gate {
                 ? given
                 : Caller.ofGrpc(headers, call.remoteAddress(), null, false);
         boolean trusted = policy.trusts(call.isLocal(), RelayHeaders.withoutEnvoysOwn(name -> headers.getAll(name)));
-        Request request =
-                new Request(caller, trusted, call.isCertified(), headers.path().toString(), () -> {});
+        Request request = new Request(caller, trusted, call.isCertified(), headers.path()::toString, () -> {});
         return request.isInsider() && !policy.readPermission()
                 ? ReadScope.OPEN
                 : new ReadScope(this, request, call::isClosed);
@@ -126,37 +126,35 @@ public final class Gate {
     }
 
     /**
-     * Handler that precedes all routes but the open ones: refuses strangers. The routes check what the others may do.
+     * Refuses a stranger, before any route but the open ones. The routes check what the others may do.
      *
      * @param reads whether the request only reads
      */
-    public void admit(ApiRequest http, boolean reads) {
+    public Future<?> admit(ApiRequest http, boolean reads) {
         if (isTrusted(http) || (reads && isCertified(http))) {
-            http.proceed(Future.succeededFuture());
-        } else if (reads) {
-            identifyLookup(http);
-        } else {
-            boolean disabled = users.authentication().isDisabled();
-            http.proceed(disabled ? Future.succeededFuture() : rights(request(http), false));
+            return Future.succeededFuture();
         }
+        if (reads) {
+            return attachScope(http);
+        }
+        return users.authentication().isDisabled() ? Future.succeededFuture() : rights(request(http), false);
     }
 
     /**
-     * Handler of routes that take basic authentication, before the one that identifies the caller. Elsewhere that scheme belongs to a proxy.
+     * Checks basic authentication for the routes that take it, before their caller is identified. Elsewhere that scheme belongs to a proxy.
      *
      * @param forChange false for a lookup, which may need no caller
      */
-    public void logIn(ApiRequest http, boolean forChange) {
+    public Future<?> logIn(ApiRequest http, boolean forChange) {
         BasicCredentials credentials = http.basicCredentials();
         if (credentials == null
                 || http.attached(Caller.class) != null
                 || users.authentication().isDisabled()
                 || (!forChange && !policy.readPermission() && isInsider(http))) {
-            http.proceed(Future.succeededFuture());
-            return;
+            return Future.succeededFuture();
         }
         Request request = request(http);
-        http.proceed(logins.logIn(request.caller(), credentials)
+        return logins.logIn(request.caller(), credentials)
                 .map(http::attach)
                 .recover(cause -> Future.failedFuture(
                         EtcdError.AUTH_FAILED.matches(cause)
@@ -165,7 +163,7 @@ public final class Gate {
                                         401,
                                         "",
                                         "the user or the password is wrong: correct them, or send a long-lived token as the password")
-                                : failure(request, cause))));
+                                : failure(request, cause)));
     }
 
     /** Handler of routes that change something: identifies the caller before the body is read, for {@link Permit#of}. */
@@ -189,12 +187,15 @@ public final class Gate {
 
     /** Handler of lookups: identifies the caller, for {@link ReadScope#of}. */
     public void identifyLookup(ApiRequest http) {
-        if ((!policy.readPermission() && isInsider(http)) || http.attached(ReadScope.class) != null) {
-            http.proceed(Future.succeededFuture());
-            return;
+        http.proceed(attachScope(http));
+    }
+
+    private Future<?> attachScope(ApiRequest http) {
+        if (http.attached(ReadScope.class) != null || (!policy.readPermission() && isInsider(http))) {
+            return Future.succeededFuture();
         }
         Request request = request(http);
-        http.proceed(readRights(request).map(rights -> http.attach(new ReadScope(this, request, http::isOver))));
+        return readRights(request).map(rights -> http.attach(new ReadScope(this, request, http::isOver)));
     }
 
     /** Whether a caller that is no insider may get some services and not others. */
@@ -342,7 +343,8 @@ public final class Gate {
 
     /** Counts and logs a refusal. */
     RejectedException refuse(Request request, int status, String user, String reason) {
-        refusals.add(status, request.route(), request.caller().address(), () -> Future.succeededFuture(user), reason);
+        refusals.add(
+                status, request.route().get(), request.caller().address(), () -> Future.succeededFuture(user), reason);
         if (status == 401) {
             request.challenge().run();
         }
@@ -353,11 +355,14 @@ public final class Gate {
     Future<Void> require(Request request, Rights rights, Rights.Action action, Collection<String> services) {
         return rights.select(action, services)
                 .recover(cause -> Future.failedFuture(failure(request, cause)))
-                .compose(allowed -> services.stream()
-                        .filter(allowed.negate())
-                        .findFirst()
-                        .map(service -> Future.<Void>failedFuture(denial(request, rights, action, service)))
-                        .orElseGet(Future::succeededFuture));
+                .compose(allowed -> {
+                    for (String service : services) {
+                        if (!allowed.test(service)) {
+                            return Future.failedFuture(denial(request, rights, action, service));
+                        }
+                    }
+                    return Future.succeededFuture();
+                });
     }
 
     RejectedException denial(Request request, Rights rights, Rights.Action action, String service) {

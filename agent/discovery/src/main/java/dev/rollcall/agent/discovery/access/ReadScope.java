@@ -27,7 +27,7 @@ public final class ReadScope {
 
     /** The scope of callers that may read everything, whatever the store says. */
     public static final ReadScope OPEN =
-            new ReadScope(null, new Gate.Request(Caller.AGENT, true, false, "", () -> {}), () -> true);
+            new ReadScope(null, new Gate.Request(Caller.AGENT, true, false, () -> "", () -> {}), () -> true);
 
     private final @Nullable Gate gate;
     private final Gate.Request request;

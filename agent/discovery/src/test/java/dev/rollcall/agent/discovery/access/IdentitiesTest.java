@@ -118,7 +118,7 @@ class IdentitiesTest {
 
     @Test
     void openRequestOutlastsAnUnansweredQuestionButNotItsCredentials() {
-        Gate.Request request = new Gate.Request(Caller.AGENT.withToken("pay"), false, false, "", () -> {});
+        Gate.Request request = new Gate.Request(Caller.AGENT.withToken("pay"), false, false, () -> "", () -> {});
         AccessPolicy policy = new AccessPolicy(AccessPolicy.Hosts.LOCAL, true, true, session -> null, null);
         ReadScope scope =
                 new ReadScope(TestGate.of(vertx, backend, policy, new AuthenticationState(true)), request, () -> false);

@@ -6,7 +6,6 @@ import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.agent.transport.server.ServiceRegistry;
 import dev.rollcall.storage.api.GrpcStatus;
-import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -49,27 +48,23 @@ public record Strangers(AgentConfig config, BooleanSupplier authentication, Pred
         }
     }
 
-    /** Mounts a handler for all routes that follow, except the files of the web page. */
-    public void mountOn(Router router) {
-        if (mayConnect()) {
-            router.route().handler(context -> {
-                if (admits(context)) {
-                    context.next();
-                } else {
-                    Problem.send(context, 401, REFUSAL);
-                }
-            });
+    /** Returns whether an HTTP request may go on, and otherwise responds to it. The files of the web page are open. */
+    public boolean admits(RoutingContext context) {
+        boolean admitted = !mayConnect() || isKnown(context);
+        if (!admitted) {
+            Problem.send(context, 401, REFUSAL);
         }
+        return admitted;
     }
 
-    private boolean admits(RoutingContext context) {
+    private boolean isKnown(RoutingContext context) {
         ApiRequest request = ApiRequest.of(context);
         SSLSession session = context.request().sslSession();
         return request.isLocal()
                 || authentication.getAsBoolean()
                 || request.isCertified(config.tls()::clientName)
                 || (session != null && hasKey(config.tls().clientName(session)))
-                || context.normalizedPath().matches("/(ui|livez|readyz)(/.*)?|/");
+                || context.normalizedPath().matches("/ui(/.*)?|/");
     }
 
     private boolean hasKey(@Nullable String name) {

@@ -110,19 +110,26 @@ public record Caller(
         HttpConnection connection = request.connection();
         SocketAddress remote = connection.remoteAddress();
         String host = remote == null ? null : remote.hostAddress();
-        return host == null ? connection.localAddress().isDomainSocket() : HostAddress.isLoopback(host);
+        if (host == null) {
+            return connection.localAddress().isDomainSocket();
+        }
+        return host.indexOf(':') < 0 ? host.startsWith("127.") : HostAddress.isLoopback(host);
     }
 
     /** Returns the caller of a request to Consul's API. The order is that of Consul, which ignores other schemes. */
     public static Caller ofConsul(HttpServerRequest request) {
-        String token = request.getParam("token", "");
+        return of(request, consulToken(request));
+    }
+
+    private static @Nullable String consulToken(HttpServerRequest request) {
+        String token = request.query() == null ? "" : request.getParam("token", "");
         token = token.isEmpty() ? request.getHeader("X-Consul-Token") : token;
         if (token != null && !token.isEmpty()) {
-            return of(request, token);
+            return token;
         }
         String header = request.getHeader(HttpHeaders.AUTHORIZATION);
         boolean bearer = header != null && header.startsWith(BEARER);
-        return of(request, bearer ? header.substring(BEARER.length()).strip() : null);
+        return bearer ? header.substring(BEARER.length()).strip() : null;
     }
 
     /**
@@ -131,9 +138,9 @@ public record Caller(
      * @param nameOf returns the user that the certificate of a session stands for; null for none
      */
     public static Caller ofDiscovery(HttpServerRequest request, Function<SSLSession, @Nullable String> nameOf) {
-        String token = ofConsul(request).token();
-        String header = request.getHeader(HttpHeaders.AUTHORIZATION);
-        if (token == null && header != null && !header.isEmpty()) {
+        String token = consulToken(request);
+        String header = token == null ? request.getHeader(HttpHeaders.AUTHORIZATION) : null;
+        if (header != null && !header.isEmpty()) {
             // etcd's form has no scheme. Other schemes belong to a proxy.
             boolean bearer = header.regionMatches(true, 0, BEARER, 0, BEARER.length());
             token = bearer ? header.substring(BEARER.length()).strip() : header.indexOf(' ') < 0 ? header : null;

@@ -2,7 +2,6 @@ package dev.rollcall.agent.transport.http;
 
 import dev.rollcall.client.syntax.Authority;
 import io.netty.util.NetUtil;
-import io.vertx.core.Handler;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.RoutingContext;
@@ -18,7 +17,7 @@ import java.util.Set;
  * is checked, because browsers use HTTP/2 only over TLS. Browsers always send a {@code Host} header, so requests
  * without one are accepted.
  */
-public final class HostHeaderFilter implements Handler<RoutingContext> {
+public final class HostHeaderFilter {
     private final Set<String> names = new HashSet<>();
     private final boolean allowAll;
 
@@ -32,15 +31,15 @@ public final class HostHeaderFilter implements Handler<RoutingContext> {
         allowed.forEach(name -> names.add(normalized(name)));
     }
 
-    @Override
-    public void handle(RoutingContext context) {
+    /** Returns whether a request may go on, and otherwise responds to it. */
+    public boolean admits(RoutingContext context) {
         String header = context.request().getHeader(HttpHeaders.HOST);
         if (allowAll || context.request().version() == HttpVersion.HTTP_2 || header == null || accepts(header)) {
-            context.next();
-            return;
+            return true;
         }
         String advice = "use an IP address of this agent, or add the name to --host-whitelist";
         Problem.send(context, 421, "unknown host name: " + advice);
+        return false;
     }
 
     /** Returns the host of a Host header; empty if the header is invalid. */

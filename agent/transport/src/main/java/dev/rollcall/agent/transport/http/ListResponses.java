@@ -1,5 +1,7 @@
 package dev.rollcall.agent.transport.http;
 
+import dev.rollcall.agent.transport.http.body.PacedResponse;
+import dev.rollcall.agent.transport.http.body.SharedLists;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -122,6 +124,30 @@ public final class ListResponses {
             open.addAndGet(-size);
             return false;
         }
+        if (!new PacedResponse(context).isWritable()) {
+            stream(context, parts, size);
+            return true;
+        }
+        Buffer first;
+        try {
+            first = parts.next();
+        } catch (RuntimeException failure) {
+            open.addAndGet(-size);
+            context.fail(failure);
+            return true;
+        }
+        if (parts.hasNext() || first.length() > PartStream.SMALL_BYTES) {
+            stream(context, SharedLists.joined(List.of(first).iterator(), parts), size);
+        } else {
+            open.addAndGet(-size);
+            if (!context.response().closed()) {
+                context.response().end(first);
+            }
+        }
+        return true;
+    }
+
+    private void stream(RoutingContext context, Iterator<Buffer> parts, long size) {
         SoftReference<Iterator<Buffer>> unsent = new SoftReference<>(parts);
         PartStream.send(context, () -> false, stream -> next(unsent.get(), stream))
                 .onComplete((sent, failure) -> {
@@ -134,7 +160,6 @@ public final class ListResponses {
                         context.fail(failure);
                     }
                 });
-        return true;
     }
 
     private static Future<Void> next(@Nullable Iterator<Buffer> parts, PartStream stream) {

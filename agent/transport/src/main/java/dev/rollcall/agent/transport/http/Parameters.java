@@ -3,8 +3,8 @@ package dev.rollcall.agent.transport.http;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.platform.settings.Booleans;
 import dev.rollcall.registry.platform.settings.Spelling;
+import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
-import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
@@ -152,21 +152,25 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
         return new RejectedException(400, "Invalid value for ?" + name + ": use true or false");
     }
 
-    /** Mounts the first route of a router, which refuses a malformed URL, and returns it. */
-    public static Route mountUrlCheck(Router router) {
+    /**
+     * Mounts the first route of a router, which refuses a malformed URL. An error in lazy decoding would occur in the middle of a handler.
+     *
+     * @param wellFormed gets the other requests
+     */
+    public static void mountUrlCheck(Router router, Handler<RoutingContext> wellFormed) {
         router.errorHandler(400, Parameters::malformedUrl);
-        return router.route().handler(Parameters::requireParameters);
-    }
-
-    /** Decodes the parameters first, because an error in lazy decoding would occur in the middle of a handler. */
-    private static void requireParameters(RoutingContext context) {
-        try {
-            context.request().params();
-        } catch (IllegalArgumentException malformed) {
-            malformedUrl(context);
-            return;
-        }
-        context.next();
+        router.route().handler(context -> {
+            try {
+                context.normalizedPath();
+                if (context.request().query() != null) {
+                    context.request().params();
+                }
+            } catch (IllegalArgumentException malformed) {
+                malformedUrl(context);
+                return;
+            }
+            wellFormed.handle(context);
+        });
     }
 
     private static void malformedUrl(RoutingContext context) {

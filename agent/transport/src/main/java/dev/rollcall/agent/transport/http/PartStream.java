@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class PartStream {
     /** A body up to this size is sent like any other response. */
-    private static final int SMALL_BYTES = 8 << 10;
+    static final int SMALL_BYTES = 8 << 10;
 
     private static final long STALL_CHECK_MS = 5_000;
     /** A client that reads nothing for this time is disconnected. */

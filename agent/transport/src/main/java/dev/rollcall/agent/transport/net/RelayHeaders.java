@@ -24,7 +24,12 @@ public final class RelayHeaders {
      * @param hasHeader gets names in lower case
      */
     public static boolean isRelayed(Predicate<String> hasHeader) {
-        return NAMES.stream().anyMatch(hasHeader);
+        for (int i = 0; i < NAMES.size(); i++) {
+            if (hasHeader.test(NAMES.get(i))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**

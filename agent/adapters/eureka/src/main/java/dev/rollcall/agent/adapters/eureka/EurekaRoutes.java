@@ -106,13 +106,13 @@ public final class EurekaRoutes {
                 .method(HttpMethod.GET)
                 .method(HttpMethod.HEAD)
                 .failureHandler(EurekaRoutes::fail)
-                .handler(ApiRequest.handler(request -> gate.logIn(request, false)))
+                .handler(ApiRequest.handler(request -> request.proceed(gate.logIn(request, false))))
                 .handler(ApiRequest.handler(gate::identifyLookup))
                 .handler(this::dispatch);
         router.route(PREFIX + "/*")
                 .failureHandler(EurekaRoutes::fail)
                 .handler(new CrossOriginFilter(Problem::send))
-                .handler(ApiRequest.handler(request -> gate.logIn(request, true)))
+                .handler(ApiRequest.handler(request -> request.proceed(gate.logIn(request, true))))
                 .handler(ApiRequest.handler(gate::identifyWriter))
                 .handler(this::dispatch);
     }

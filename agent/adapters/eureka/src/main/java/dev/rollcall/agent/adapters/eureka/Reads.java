@@ -7,6 +7,7 @@ import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.body.SharedLists;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.Lookup;
@@ -117,21 +118,33 @@ final class Reads {
                 found -> sendInstance(context, found.applications()));
     }
 
+    /** All that the body of an application depends on, beside the state of its service. */
+    private record BodyKey(String service, Encoding encoding) {}
+
     void application(RoutingContext context, String name) {
-        withApplication(
-                context,
-                name,
-                found -> found.instances().isEmpty()
-                        ? notFound()
-                        : send(context, encodingOf(context).of(found)));
+        withService(context, name, view -> {
+            BodyKey key = new BodyKey(view.name(), encodingOf(context));
+            Iterator<Buffer> known = SharedLists.OF_PROCESS.find(key, view);
+            if (known != null) {
+                return send(context, known);
+            }
+            Application found = Application.of(view);
+            return found.instances().isEmpty()
+                    ? notFound()
+                    : send(
+                            context,
+                            SharedLists.OF_PROCESS.get(
+                                    key, view, () -> key.encoding().of(found)));
+        });
     }
 
     void instance(RoutingContext context, String name, String id) {
-        withApplication(
+        withService(
                 context,
                 name,
-                found ->
-                        sendInstance(context, List.of(found.only(one -> one.id().equalsIgnoreCase(id)))));
+                view -> sendInstance(
+                        context,
+                        List.of(Application.of(view).only(one -> one.id().equalsIgnoreCase(id)))));
     }
 
     private Future<Void> sendInstance(RoutingContext context, List<Application> found) {
@@ -147,14 +160,14 @@ final class Reads {
         return Future.failedFuture(new RejectedException(404, "there is no such application or instance"));
     }
 
-    private void withApplication(RoutingContext context, String name, Function<Application, Future<Void>> respond) {
+    private void withService(RoutingContext context, String name, Function<ServiceView, Future<Void>> respond) {
         String service = Labels.of(name);
         scopeOf(context)
                 .read(service, () -> table.find(service))
                 .compose(found -> {
                     DiscoveryErrors.requireListed(found, "");
                     ListResponses.markIncomplete(context, found.incomplete());
-                    return respond.apply(Application.of(found.view()));
+                    return respond.apply(found.view());
                 })
                 .onFailure(ApiRequest.of(context)::fail);
     }

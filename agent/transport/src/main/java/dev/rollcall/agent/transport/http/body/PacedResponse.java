@@ -26,9 +26,14 @@ public final class PacedResponse {
         this.memory = ClientConnections.memoryOf(request);
     }
 
+    /** Whether there is memory for a part, or the client is gone. */
+    public boolean isWritable() {
+        return memory == null || request.response().closed() || memory.isAvailable();
+    }
+
     /** Runs a task that encodes and writes a part, at once if there is memory or the client is gone. */
     public void whenWritable(Runnable task) {
-        if (memory == null || request.response().closed() || memory.isAvailable()) {
+        if (memory == null || isWritable()) {
             task.run();
         } else {
             memory.whenAvailable(() -> whenWritable(task));

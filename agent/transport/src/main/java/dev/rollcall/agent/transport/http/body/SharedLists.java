@@ -26,7 +26,7 @@ public final class SharedLists {
 
     private static final int ENTRY_BYTES = 1 << 10;
 
-    private final Map<String, Encoded> lists = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Object, Encoded> lists = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
 
     /** @param parts null if the list is too long */
@@ -36,12 +36,12 @@ public final class SharedLists {
     /**
      * Returns the parts of a list.
      *
-     * @param query identifies the list and its format
+     * @param query identifies the list and its format by its equality. Its text has to show its size
      * @param state the immutable data that the list is created from; compared by identity
      * @param encode encodes the list
      */
     @SuppressWarnings("ReferenceEquality")
-    public synchronized Iterator<Buffer> get(String query, Object state, Supplier<Iterator<Buffer>> encode) {
+    public synchronized Iterator<Buffer> get(Object query, Object state, Supplier<Iterator<Buffer>> encode) {
         Encoded known = lists.get(query);
         if (known != null && known.state().get() == state) {
             List<Buffer> parts = known.parts();
@@ -49,7 +49,7 @@ public final class SharedLists {
         }
         Iterator<Buffer> rest = encode.get();
         List<Buffer> parts = new ArrayList<>();
-        long entryBytes = ENTRY_BYTES + 2L * query.length();
+        long entryBytes = ENTRY_BYTES + 2L * query.toString().length();
         long size = entryBytes;
         while (rest.hasNext() && size < MAX_LIST_BYTES) {
             Buffer part = rest.next();
@@ -63,13 +63,13 @@ public final class SharedLists {
 
     /** Returns the parts of a list if {@link #get} would not encode it; otherwise null. */
     @SuppressWarnings("ReferenceEquality")
-    public synchronized @Nullable Iterator<Buffer> find(String query, Object state) {
+    public synchronized @Nullable Iterator<Buffer> find(Object query, Object state) {
         Encoded known = lists.get(query);
         List<Buffer> parts = known != null && known.state().get() == state ? known.parts() : null;
         return parts == null ? null : parts.iterator();
     }
 
-    private void put(String query, Encoded encoded) {
+    private void put(Object query, Encoded encoded) {
         Encoded before = lists.put(query, encoded);
         bytes += encoded.bytes() - (before == null ? 0 : before.bytes());
         Iterator<Encoded> eldest = lists.values().iterator();
@@ -79,7 +79,8 @@ public final class SharedLists {
         }
     }
 
-    private static Iterator<Buffer> joined(Iterator<Buffer> first, Iterator<Buffer> second) {
+    /** Returns the parts of one iterator, and then those of the other. */
+    public static Iterator<Buffer> joined(Iterator<Buffer> first, Iterator<Buffer> second) {
         return new Iterator<>() {
             @Override
             public boolean hasNext() {

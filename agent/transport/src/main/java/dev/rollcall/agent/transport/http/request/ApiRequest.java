@@ -43,6 +43,10 @@ public final class ApiRequest {
 
     /** Passes the request to its next handler when its caller is identified, or fails it. */
     public void proceed(Future<?> identified) {
+        if (identified.succeeded()) {
+            context.next();
+            return;
+        }
         HttpServerRequest request = context.request();
         if (!identified.isComplete() && !request.isEnded()) {
             // The reader of the body resumes it. Without one, the body is dropped.

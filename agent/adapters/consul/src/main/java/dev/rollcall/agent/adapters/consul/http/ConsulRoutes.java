@@ -14,7 +14,6 @@ import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.transport.http.AllowedMethods;
 import dev.rollcall.agent.transport.http.CrossOriginFilter;
 import dev.rollcall.agent.transport.http.ListResponses;
-import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.agent.transport.http.body.RejectedException;
@@ -99,18 +98,13 @@ public final class ConsulRoutes {
         return lists.open();
     }
 
-    /** Returns the route of most requests. */
-    public LookupShortcut.Route lookup() {
-        return new LookupShortcut.Route("/v1/health/service/", this::mountLookup);
-    }
-
-    private void mountLookup(Router router) {
+    /** Mounts the route of most requests. */
+    public void mountLookup(Router router) {
         get(router, "/v1/health/service/:name", sites.ofOne(CatalogRoutes::health));
     }
 
-    /** Mounts all routes. */
+    /** Mounts the other routes. */
     public void mountOn(Router router) {
-        mountLookup(router);
         open(router, "/v1/status/leader", cluster::leader);
         open(router, "/v1/status/peers", cluster::peers);
         open(router, "/v1/agent/self", cluster::self);

@@ -13,7 +13,6 @@ import dev.rollcall.agent.discovery.catalog.TextSearch;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.transport.http.Bodies;
 import dev.rollcall.agent.transport.http.ListResponses;
-import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.RequestFailures;
@@ -73,6 +72,13 @@ public final class DiscoveryRoutes {
     public static final int MAX_LISTS = 100;
 
     private static final long HEARTBEAT_MS = 15_000;
+
+    private static final String SERVICE = "/v1/services/:name";
+
+    // Encoded once, because each lookup sends them.
+    private static final CharSequence AGE = HttpHeaders.createOptimized("Age");
+    private static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
+    private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
 
     private static final Parameters TARGET = Parameters.of("filter").andRepeatable(Target.PARAMETERS);
     private static final Parameters LOOKUP = TARGET.and("all", "standby");
@@ -174,11 +180,16 @@ public final class DiscoveryRoutes {
         return lists.open();
     }
 
-    /** Mounts all routes. */
+    /** Mounts the route of most requests. */
+    public void mountLookup(Router router) {
+        new ApiRoutes(router, gate).lookup(SERVICE, LOOKUP, this::service);
+    }
+
+    /** Mounts the other routes, after {@link #mountLookup}. */
     public void mountOn(Router router) {
         ApiRoutes api = new ApiRoutes(router, gate);
         api.readOnly("/v1/services", LIST.and("rules"), ofAll(this::services));
-        mountLookup(router);
+        api.refuseOthers(SERVICE, "GET, HEAD");
         api.readOnly("/v1/instances", LIST, ofAll(this::instances));
         api.readOnly(VoterClient.SEARCH_PATH, SEARCH, this::search);
         api.readOnly("/v1/prometheus/targets", LIST, ofAll(this::prometheusTargets));
@@ -191,15 +202,6 @@ public final class DiscoveryRoutes {
         String confirm = "/v1/services/:name/confirm";
         api.change(HttpMethod.POST, confirm, Parameters.NONE, new LossConfirmationHandler(suspects)::confirm);
         List.of("/v1/agent/drain", "/v1/agent/handover", confirm).forEach(path -> api.refuseOthers(path, "POST"));
-    }
-
-    /** Returns the route of most requests. */
-    public LookupShortcut.Route lookup() {
-        return new LookupShortcut.Route("/v1/services/", this::mountLookup);
-    }
-
-    private void mountLookup(Router router) {
-        new ApiRoutes(router, gate).readOnly("/v1/services/:name", LOOKUP, this::service);
     }
 
     private Handler<RoutingContext> withBody(BiConsumer<RoutingContext, Buffer> handler) {
@@ -335,7 +337,7 @@ public final class DiscoveryRoutes {
     }
 
     private void send(RoutingContext context, ListResponses responses, Iterator<Buffer> parts, boolean incomplete) {
-        send(context, responses, parts, incomplete, ageSeconds(context));
+        send(context, responses, parts, incomplete, ageSeconds(context.get(SOURCE, lookup)));
     }
 
     private static void send(
@@ -406,10 +408,14 @@ public final class DiscoveryRoutes {
 
     private String filter(RoutingContext context) {
         String filter = context.request().getParam("filter", "");
+        requireCatalog(context, filter);
+        return filter;
+    }
+
+    private void requireCatalog(RoutingContext context, String filter) {
         if (!filter.isBlank() && !catalog.isEnabled() && !isStream(context)) {
             throw new RejectedException(501, "filtered queries are disabled on this agent (--catalog=off)");
         }
-        return filter;
     }
 
     private boolean isIncomplete() {
@@ -431,10 +437,11 @@ public final class DiscoveryRoutes {
     }
 
     private void service(RoutingContext context) {
-        LookupRequest request = LookupRequest.of(context, LOOKUP);
+        LookupRequest request = LookupRequest.of(context);
         List<Target> candidates = request.candidates();
         requireSite(request.site());
-        if (request.site().isEmpty() && Target.selectsSubset(filter(context))) {
+        requireCatalog(context, request.filter());
+        if (request.site().isEmpty() && Target.selectsSubset(request.filter())) {
             candidates = candidates.stream()
                     .map(one -> one.site().isEmpty() ? one.at(lookup.directory().own()) : one)
                     .toList();
@@ -484,36 +491,45 @@ public final class DiscoveryRoutes {
     private Future<Void> lookUp(RoutingContext context, List<Target> candidates, LookupRequest request) {
         boolean all = request.all();
         return Targets.find(candidates, all ? lookup::inspect : lookup::find).compose(resolved -> {
-            context.put(SOURCE, sourceOf(resolved));
             Lookup.Found whole = resolved.whole();
             DiscoveryErrors.requireListed(whole, resolved.target().site());
-            String filter = filter(context);
-            if (request.standby() && !filter.isBlank()) {
+            if (request.filter().isBlank()) {
+                long ageSeconds = ageSeconds(sourceOf(resolved));
+                allowCaching(context, request, resolved, ageSeconds);
+                send(context, lookups, shared(resolved, request), whole.incomplete(), ageSeconds);
+                return Future.succeededFuture();
+            }
+            if (request.standby()) {
                 throw new RejectedException(400, "a filter cannot select a standby: use the parameters tag and port");
             }
-            if (!filter.isBlank()) {
-                return catalog.query(resolved.view(), filter)
-                        .map(view -> encode(resolved, view, request))
-                        .onSuccess(list -> send(context, lookups, list, whole.incomplete()))
-                        .mapEmpty();
-            }
-            long ageSeconds = ageSeconds(context);
-            // Which of several candidates applies, and whether a site is known, depends on more than one list.
-            if (request.candidates().size() == 1
-                    && request.site().isEmpty()
-                    && resolved.target().site().isEmpty()
-                    && request.cacheable()) {
-                CachedLookups.allow(
-                        ApiRequest.of(context),
-                        lookup,
-                        whole,
-                        all ? lookup::inspect : lookup::find,
-                        view -> lookup.oldestOf(view).ageMs() / 1_000 == ageSeconds);
-            }
-            send(context, lookups, shared(resolved, request), whole.incomplete(), ageSeconds);
-            return Future.succeededFuture();
+            return catalog.query(resolved.view(), request.filter())
+                    .map(view -> encode(resolved, view, request))
+                    .onSuccess(list -> send(context, lookups, list, whole.incomplete(), ageSeconds(sourceOf(resolved))))
+                    .mapEmpty();
         });
     }
+
+    /**
+     * Which of several candidates applies, and whether a site is known, depends on more than one list. A token or a cache buster in the URI
+     * would only displace other responses.
+     */
+    private void allowCaching(
+            RoutingContext context, LookupRequest request, Targets.Resolved resolved, long ageSeconds) {
+        if (request.candidates().size() == 1
+                && request.site().isEmpty()
+                && resolved.target().site().isEmpty()
+                && LOOKUP.takesAll(context)) {
+            CachedLookups.allow(
+                    ApiRequest.of(context),
+                    lookup,
+                    resolved.whole(),
+                    request.all() ? lookup::inspect : lookup::find,
+                    view -> ageSeconds(lookup.oldestOf(view)) == ageSeconds);
+        }
+    }
+
+    /** All that the body of a lookup depends on, beside the state of its service. */
+    private record BodyKey(Target target, boolean all, boolean standby, String shownSite) {}
 
     /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
     private Iterator<Buffer> shared(Targets.Resolved resolved, LookupRequest request) {
@@ -521,7 +537,8 @@ public final class DiscoveryRoutes {
         ServiceView whole = resolved.whole().view();
         return !whole.exists() || resolved.whole().incomplete()
                 ? parts.get()
-                : SharedLists.OF_PROCESS.get(request.listKey().concat(shownSite()), whole, parts);
+                : SharedLists.OF_PROCESS.get(
+                        new BodyKey(resolved.target(), request.all(), request.standby(), shownSite()), whole, parts);
     }
 
     private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, LookupRequest request) {
@@ -569,17 +586,17 @@ public final class DiscoveryRoutes {
         }
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
         names.resolve(name, context.request().getParam("type", "A"), scope)
-                .onSuccess(answer -> head(context, ageSeconds(context)).end(Bodies.of(context, answer.encode())))
+                .onSuccess(answer -> head(context, ageSeconds(lookup)).end(Bodies.of(context, answer.encode())))
                 .onFailure(context::fail);
     }
 
-    private long ageSeconds(RoutingContext context) {
-        return context.<Lookup>get(SOURCE, lookup).ageMs() / 1_000;
+    private static long ageSeconds(Lookup source) {
+        return source.ageMs() / 1_000;
     }
 
     private static HttpServerResponse head(RoutingContext context, long ageSeconds) {
         // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
-        return jsonHead(context).putHeader("Age", Long.toString(ageSeconds));
+        return jsonHead(context).putHeader(AGE, Long.toString(ageSeconds));
     }
 
     public static void json(RoutingContext context, JsonObject body) {
@@ -587,13 +604,13 @@ public final class DiscoveryRoutes {
     }
 
     public static HttpServerResponse jsonHead(RoutingContext context) {
-        return uncached(context, "application/json");
+        return uncached(context, JSON);
     }
 
-    static HttpServerResponse uncached(RoutingContext context, String type) {
+    static HttpServerResponse uncached(RoutingContext context, CharSequence type) {
         return context.response()
                 .putHeader(HttpHeaders.CONTENT_TYPE, type)
-                .putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
+                .putHeader(HttpHeaders.CACHE_CONTROL, NO_STORE);
     }
 
     /** @param what what has not happened, if the failure is one of the store */

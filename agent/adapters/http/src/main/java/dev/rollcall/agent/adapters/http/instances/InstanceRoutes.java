@@ -12,7 +12,6 @@ import dev.rollcall.agent.discovery.definition.ServiceConfig;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
 import dev.rollcall.agent.discovery.registration.Registrar;
 import dev.rollcall.agent.discovery.registration.Rules;
-import dev.rollcall.agent.transport.http.LookupShortcut;
 import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
@@ -79,23 +78,13 @@ public final class InstanceRoutes {
         this.gate = gate;
     }
 
-    /** Returns the route that registers an instance. */
-    public LookupShortcut.Route registration() {
-        return new LookupShortcut.Route(HttpMethod.PUT, "/v1/services/", "/instances/", this::mountRegistration);
-    }
-
-    private void mountRegistration(Router router) {
-        ApiRoutes.ofInstances(router, gate)
-                .changeWithBody(
-                        HttpMethod.PUT,
-                        INSTANCE,
-                        Parameters.of("scope"),
-                        json(context -> definitions.read(context, body -> put(context, body))));
-    }
-
     public void mountOn(Router router) {
         ApiRoutes api = ApiRoutes.ofInstances(router, gate);
-        mountRegistration(router);
+        api.changeWithBody(
+                HttpMethod.PUT,
+                INSTANCE,
+                Parameters.of("scope"),
+                json(context -> definitions.read(context, body -> put(context, body))));
         api.change(HttpMethod.DELETE, INSTANCE, NONE, json(this::delete));
         api.refuseOthers(INSTANCE, "PUT, DELETE");
         api.changeWithBody(HttpMethod.PUT, CHECK, NONE, withBody(List.of("status", "output"), this::report));

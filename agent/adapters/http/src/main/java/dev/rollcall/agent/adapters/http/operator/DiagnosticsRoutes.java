@@ -2,21 +2,19 @@ package dev.rollcall.agent.adapters.http.operator;
 
 import dev.rollcall.agent.transport.http.AllowedMethods;
 import dev.rollcall.agent.transport.http.Problem;
+import dev.rollcall.agent.transport.http.RouteList;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.platform.runtime.Platform;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
@@ -50,7 +48,7 @@ public final class DiagnosticsRoutes {
     /** Mounts all routes. */
     public void mountOn(Router router) {
         pages.forEach((name, page) -> mount(router, name, page));
-        mount(router, "routes", () -> routes(router));
+        mount(router, "routes", () -> RouteList.of(router));
     }
 
     private void mount(Router router, String name, Callable<String> page) {
@@ -86,24 +84,6 @@ public final class DiagnosticsRoutes {
     /** Hides the users and the parameters of URLs. */
     public static String withoutSecrets(String text) {
         return PARAMETERS.matcher(USER.matcher(text).replaceAll("(hidden)@")).replaceAll("$1(hidden)");
-    }
-
-    /** Returns a line for each route, with its methods if it does not take all. */
-    private static String routes(Router router) {
-        return router.getRoutes().stream()
-                .filter(route -> route.getPath() != null || route.isRegexPath())
-                .flatMap(route -> {
-                    String path = route.getPath() == null
-                            ? route.getName()
-                            : route.getPath() + (route.isExactPath() ? "" : "*");
-                    Set<HttpMethod> methods = route.methods();
-                    return methods == null || methods.isEmpty()
-                            ? Stream.of("* " + path)
-                            : methods.stream().map(method -> method + " " + path);
-                })
-                .distinct()
-                .sorted()
-                .collect(Collectors.joining("\n", "", "\n"));
     }
 
     /** Returns the stacks of all threads, as {@code jcmd PID Thread.print} does. A complete JRE adds their processor time. */

@@ -4,6 +4,7 @@ import dev.rollcall.agent.transport.http.AllowedMethods;
 import dev.rollcall.agent.transport.http.Bodies;
 import dev.rollcall.agent.transport.http.HostHeaderFilter;
 import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.PathPrefixes;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.RequestFailures;
 import dev.rollcall.agent.transport.http.StoreErrors;
@@ -42,26 +43,32 @@ public final class OperatorRoutes {
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
             .withZone(ZoneOffset.UTC);
 
+    /** The paths of {@link #mountAlways}. */
+    private static final PathPrefixes OPEN = new PathPrefixes("/health", "/livez", "/readyz", "/version", "/metrics");
+
     private OperatorRoutes() {}
 
     /**
-     * Mounts the routes. {@link HostHeaderFilter} is mounted before the routes that access the store, and therefore applies to
-     * all routes mounted later.
+     * Mounts the first route of the client port. It checks the URL of each request, and passes those for health, version and metrics on.
+     * All others need a known host name, and go to the guard. So a new route is protected wherever it is mounted.
      *
      * @param hostNames names that the {@code Host} header may have
-     * @param guard mounts the check of callers, which also applies to all routes mounted later
+     * @param guard checks the caller
      */
-    public static void mount(
-            Vertx vertx,
-            Router router,
-            List<String> hostNames,
-            Consumer<Router> guard,
-            BackendHealth health,
-            Metrics metrics,
-            MemberList members) {
+    public static void mountGuard(Router router, List<String> hostNames, Handler<RoutingContext> guard) {
+        HostHeaderFilter hosts = new HostHeaderFilter(hostNames);
+        Parameters.mountUrlCheck(router, context -> {
+            if (OPEN.contains(context.normalizedPath())) {
+                context.next();
+            } else if (hosts.admits(context)) {
+                guard.handle(context);
+            }
+        });
+    }
+
+    /** Mounts the routes, after {@link #mountGuard}. */
+    public static void mount(Vertx vertx, Router router, BackendHealth health, Metrics metrics, MemberList members) {
         mountAlways(vertx, router, health, metrics);
-        router.route().handler(new HostHeaderFilter(hostNames));
-        guard.accept(router);
         router.get("/v1/members").handler(members::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
         // Few agents get this request, so the document is not kept. Concurrent requests share one copy.
@@ -103,6 +110,7 @@ public final class OperatorRoutes {
             Vertx vertx, BackendHealth health, Metrics metrics, Consumer<Router> others) {
         ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> {
             Router router = Router.router(vertx);
+            Parameters.mountUrlCheck(router, RoutingContext::next);
             mountAlways(vertx, router, health, metrics);
             others.accept(router);
             return router;
@@ -112,7 +120,6 @@ public final class OperatorRoutes {
 
     /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
     private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Metrics metrics) {
-        Parameters.mountUrlCheck(router);
         new HealthRoutes(health, metrics).mountOn(router);
         router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
         MetricsPage page = new MetricsPage(vertx, metrics::page);

@@ -16,6 +16,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -59,23 +60,22 @@ class OperatorRoutesTest {
 
     private RouteTestServer agent(boolean holdsStore, Duration timeout, String hostName) throws Exception {
         Metrics metrics = new Metrics();
-        return new RouteTestServer(
-                VERTX,
-                (vertx, router) -> OperatorRoutes.mount(
-                        vertx,
-                        router,
-                        List.of("box-7.lan", "box-7", hostName),
-                        unguarded -> {},
-                        new BackendHealth(
-                                backend,
-                                role(holdsStore),
-                                timeout,
-                                () -> starting,
-                                () -> checkProblem,
-                                () -> null,
-                                () -> lookups),
-                        metrics,
-                        new MemberList(backend, this::status)));
+        return new RouteTestServer(VERTX, (vertx, router) -> {
+            OperatorRoutes.mountGuard(router, List.of("box-7.lan", "box-7", hostName), RoutingContext::next);
+            OperatorRoutes.mount(
+                    vertx,
+                    router,
+                    new BackendHealth(
+                            backend,
+                            role(holdsStore),
+                            timeout,
+                            () -> starting,
+                            () -> checkProblem,
+                            () -> null,
+                            () -> lookups),
+                    metrics,
+                    new MemberList(backend, this::status));
+        });
     }
 
     private BackendHealth.Role role(boolean holdsStore) {

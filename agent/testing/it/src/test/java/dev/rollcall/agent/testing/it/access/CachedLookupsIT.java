@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -59,6 +60,17 @@ class CachedLookupsIT {
             HEALTH.replace("localhost", "other.example.com"),
             LIST.replace("GET", "HEAD"),
             LIST.replace("GET", "DELETE"));
+
+    /** Paths that are nearly those of a lookup, or of a route that any host name may have. */
+    private static final Map<String, Integer> STATUSES = Map.of(
+            get("/v1/services/web/"), 200,
+            get("/v1/services/%77eb"), 200,
+            get("/v1/services/w%zz"), 400,
+            get("/v1/services/web/unknown"), 404,
+            get("/v1/services/web/split"), 200,
+            LIST.replace("GET", "DELETE"), 405,
+            get("/health/../v1/services/web").replace("localhost", "other.example.com"), 421,
+            get("/version").replace("localhost", "other.example.com"), 200);
 
     private final List<Integer> ports = TestCluster.ports(3);
     private final int voterPort = ports.get(0);
@@ -139,6 +151,10 @@ class CachedLookupsIT {
                 compare(lasting, request);
             }
             assertTrue(hits(clientPort) > before, request);
+        }
+        for (Map.Entry<String, Integer> expected : STATUSES.entrySet()) {
+            String response = lasting.exchange(expected.getKey());
+            assertTrue(response.startsWith("HTTP/1.1 " + expected.getValue()), expected.getKey() + response);
         }
         List<String> pipelined = new ArrayList<>(CACHED);
         pipelined.add(get("/v1/health/service/web?consistent"));
