@@ -87,7 +87,7 @@ class ResponseProbeTest {
         List<Buffer> received = new CopyOnWriteArrayList<>();
         int running = listen(socket -> socket.handler(received::add));
         int closed;
-        try (ServerSocket neverAccepts = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket neverAccepts = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             closed = neverAccepts.getLocalPort();
             assertEquals(Outcome.PASS, Await.value(probe(closed, PortProtocol.NONE)));
             assertEquals(Outcome.SILENT, Await.value(probe(closed, PortProtocol.UNKNOWN)));
