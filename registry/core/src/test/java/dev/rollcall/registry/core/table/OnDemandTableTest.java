@@ -15,7 +15,6 @@ import dev.rollcall.registry.core.fixture.JvmHosts;
 import dev.rollcall.registry.core.fixture.ManualLoop;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.store.KeyValue;
-import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.InstanceRecord;
