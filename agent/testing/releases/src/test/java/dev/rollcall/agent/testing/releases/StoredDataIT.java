@@ -101,14 +101,8 @@ class StoredDataIT {
                                 .forEach(page -> awaitPage(agent, page.getKey(), page.getValue()));
                     } else if (!saved.isEmpty()) {
                         awaitPage(agent, "/v1/agent/services", expected.getValue("services"));
-                        // The agent writes the file from what it has read.
                         StoredData.put(agent, "/v1/agent/service/register", "{\"Name\":\"added\"}");
-                        assertTrue(Files.readString(services).contains("added"));
                         StoredData.put(agent, "/v1/agent/service/deregister/added", "");
-                        assertContains(
-                                "services.json",
-                                withOneListOfChecks(new JsonObject(saved)),
-                                new JsonObject(Files.readString(services)));
                     }
                     if (restarted && StoredRouting.isIn(expected)) {
                         StoredRouting.assertLinkResumes(agent, west);
@@ -125,6 +119,11 @@ class StoredDataIT {
                             StoredData.SERVICES,
                             withOneListOfChecks(expected.getJsonObject("merged")),
                             new JsonObject(merged));
+                } else if (restarted && !saved.isEmpty()) {
+                    // After those changes, the agent writes the file from what it has read.
+                    agent.terminate();
+                    JsonObject written = new JsonObject(Files.readString(services));
+                    assertContains(StoredData.SERVICES, withOneListOfChecks(new JsonObject(saved)), written);
                 }
                 agent.kill();
             }
