@@ -39,6 +39,7 @@ import dev.rollcall.agent.store.port.MemberRemovedException;
 import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.storeclient.ClientOptions;
 import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.HostResolver;
 import dev.rollcall.agent.transport.net.LostNetwork;
@@ -110,6 +111,7 @@ public final class Agent {
     private final CountDownLatch removed = new CountDownLatch(1);
     private volatile Handler<HttpServerRequest> httpHandler;
     private volatile Handler<HttpServerRequest> probeHandler;
+    private volatile DirectRoute lookups = DirectRoute.NONE;
     private final ReplacedAddresses addresses;
     private final ClientPorts ports;
     private final DnsServer dns;
@@ -181,13 +183,14 @@ public final class Agent {
 
     private void addPorts() {
         AgentConfig.Listen listen = config.listen();
-        Handler<HttpServerRequest> http = request -> listed.handle(request, httpHandler);
-        Handler<HttpServerRequest> clients = listen.httpUrls().isEmpty() ? http : Agent::refuseHttp;
+        var http =
+                new ClientPorts.Http(request -> listed.handle(request, httpHandler), request -> lookups.reply(request));
+        var clients = listen.httpUrls().isEmpty() ? http : new ClientPorts.Http(Agent::refuseHttp, DirectRoute.NONE);
+        var probes = new ClientPorts.Http(request -> listed.handle(request, probeHandler), DirectRoute.NONE);
         ports.add(Flag.LISTEN_CLIENT_URLS, listen.clientUrls(), gate, clients);
         ports.addSockets(gate, clients);
         ports.add(Flag.LISTEN_CLIENT_HTTP_URLS, listen.httpUrls(), null, http);
-        ports.add(
-                Flag.LISTEN_METRICS_URLS, listen.metricsUrls(), null, request -> listed.handle(request, probeHandler));
+        ports.add(Flag.LISTEN_METRICS_URLS, listen.metricsUrls(), null, probes);
     }
 
     /** The hosts of all flags that decide where a port listens. */
@@ -371,6 +374,7 @@ public final class Agent {
         ThreadLocal<Handler<HttpServerRequest>> routers =
                 ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
+        lookups = guard(created).guard(discovery.directRoute(), config.hostNames());
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
         Backend guarded = HostCalls.of(config, discovery.guard(role.forCallers()));
         gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, services -> {
@@ -395,6 +399,10 @@ public final class Agent {
             }
         });
         vertx.runOnContext(v -> announceReady(created, progressTimer));
+    }
+
+    private RouteGuard guard(Components created) {
+        return new RouteGuard(created.discovery().gate(), strangers(created));
     }
 
     private Strangers strangers(Components created) {
@@ -473,7 +481,7 @@ public final class Agent {
             Components created, GatewayRoutes gateway, DiagnosticsRoutes diagnostics) {
         Router router = Router.router(vertx);
         MemberList members = new MemberList(created.discovery().ownBackend(), created.probes());
-        new RouteGuard(created.discovery().gate(), strangers(created)).mountOn(router, config.hostNames());
+        guard(created).mountOn(router, config.hostNames());
         created.discovery().mountOn(router);
         OperatorRoutes.mount(vertx, router, created.health(), metrics, members);
         diagnostics.mountOn(router);

@@ -5,6 +5,7 @@ import dev.rollcall.agent.server.config.flags.Flag;
 import dev.rollcall.agent.server.runtime.UnixSocket;
 import dev.rollcall.agent.store.membership.ReplacedAddresses;
 import dev.rollcall.agent.store.port.StartException;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.net.ListenerSet;
 import dev.rollcall.agent.transport.server.ClientConnections;
 import dev.rollcall.agent.transport.server.GrpcServer;
@@ -42,6 +43,9 @@ final class ClientPorts {
     /** Listeners at one address of an interface each, which the host may lose. */
     private final List<Listener> following = new ArrayList<>();
 
+    /** What serves the plain HTTP of a port. */
+    record Http(Handler<HttpServerRequest> handler, DirectRoute direct) {}
+
     /**
      * The addresses of one flag that have the same encryption. The other components are those of {@link GrpcServer#listen}.
      *
@@ -53,7 +57,7 @@ final class ClientPorts {
             List<SocketAddress> addresses,
             @Nullable ServerTls tls,
             @Nullable ReadinessGate gate,
-            Handler<HttpServerRequest> http) {
+            Http http) {
         Listener at(List<SocketAddress> others) {
             return new Listener(flag, others, tls, gate, http);
         }
@@ -68,7 +72,7 @@ final class ClientPorts {
     }
 
     /** Adds the ports of one flag, before {@link #open}. An address that is given as http and as https serves both. */
-    void add(Flag flag, List<HttpUrl> urls, @Nullable ReadinessGate gate, Handler<HttpServerRequest> http) {
+    void add(Flag flag, List<HttpUrl> urls, @Nullable ReadinessGate gate, Http http) {
         Map<SocketAddress, Set<Boolean>> encryption = new LinkedHashMap<>();
         for (HttpUrl url : urls) {
             SocketAddress address = SocketAddress.inetSocketAddress(url.port(), url.host());
@@ -106,7 +110,7 @@ final class ClientPorts {
     }
 
     /** Adds the unix sockets of {@code --listen-client-urls}, before {@link #open}. */
-    void addSockets(ReadinessGate gate, Handler<HttpServerRequest> http) {
+    void addSockets(ReadinessGate gate, Http http) {
         for (boolean tls : List.of(false, true)) {
             List<SocketAddress> sockets = config.listen().clientSockets().stream()
                     .filter(socket -> socket.tls() == tls)
@@ -151,10 +155,15 @@ final class ClientPorts {
     }
 
     private Future<ListenerSet.Open> listen(Listener at) {
-        var server =
-                new GrpcServer.Config(at.addresses(), loops, config.limits().connection(), at.tls());
+        var server = new GrpcServer.Config(
+                at.addresses(),
+                loops,
+                config.limits().connection(),
+                at.tls(),
+                at.http().direct());
         String encryption = at.tls() == null ? "" : " with TLS";
-        return GrpcServer.listen(vertx, server, connections, at.gate(), at.http())
+        return GrpcServer.listen(
+                        vertx, server, connections, at.gate(), at.http().handler())
                 .onSuccess(v -> log.info("listening on {}{} ({})", at.addresses(), encryption, at.flag()))
                 .<ListenerSet.Open>map(listening -> listening::close)
                 .recover(e -> Future.failedFuture(new StartException(

@@ -33,6 +33,7 @@ import dev.rollcall.agent.server.join.LocalBridges;
 import dev.rollcall.agent.server.join.SavedAuthentication;
 import dev.rollcall.agent.storeclient.EtcdClient;
 import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.agent.transport.http.request.VoterClient;
 import dev.rollcall.agent.transport.net.HostAddress;
@@ -109,7 +110,7 @@ public final class Discovery {
     private final History history;
     private final RemoteOperations operations;
     private final KvRoutes consulKeys;
-    private final List<Consumer<Router>> routes;
+    private final Routes routes;
     private final List<CatchUp> catchUps = new ArrayList<>();
     private final Vertx vertx;
 
@@ -120,6 +121,8 @@ public final class Discovery {
 
     /** Address of this host as seen by other agents; a loopback address while it is unknown. */
     private volatile String hostAddress = "127.0.0.1";
+
+    private record Routes(DirectRoute direct, List<Consumer<Router>> mounts) {}
 
     /** @param ownAddresses {@link #ownAddresses} when the agent was started */
     public Discovery(
@@ -216,7 +219,7 @@ public final class Discovery {
     }
 
     /** Creates the HTTP adapters, and the metrics of all limits. */
-    private List<Consumer<Router>> routes(
+    private Routes routes(
             AgentConfig config,
             AgentRole role,
             AgentInfo info,
@@ -269,13 +272,12 @@ public final class Discovery {
         limits.protection(table.all(), table.review());
         limits.sites(table.all());
         EurekaRoutes eureka = new EurekaRoutes(vertx, registrar, table, catalog, gate, metrics);
+        var overHttp = dns.httpRoute(gate);
         // A router tries its routes in this order, so those of frequent requests come first.
-        return List.of(
-                lists::mountLookup,
-                consul::mountLookup,
-                eureka::mountOn,
-                dns.httpRoute(gate)::mountOn,
+        List<Consumer<Router>> mounts = List.of(
                 operations.instanceRoutes()::mountOn,
+                eureka::mountOn,
+                overHttp::mountOn,
                 lists::mountOn,
                 historyRoutes::mountOn,
                 consul::mountOn,
@@ -283,6 +285,8 @@ public final class Discovery {
                 new SiteRoutes(table, table.sites(), catalog, operations.reader(), gate)::mountOn,
                 new ForecastRoutes(table.status(), table.sites(), catalog, operations.agentRoutes(), gate)::mountOn,
                 operations.agentRoutes()::mountOn);
+        return new Routes(
+                DirectRoute.firstOf(List.of(lists::direct, consul::direct, eureka::direct, overHttp::direct)), mounts);
     }
 
     private void xdsMetrics(Metrics metrics) {
@@ -389,7 +393,11 @@ public final class Discovery {
 
     /** Adds all HTTP routes to a router. */
     void mountOn(Router router) {
-        routes.forEach(route -> route.accept(router));
+        routes.mounts().forEach(route -> route.accept(router));
+    }
+
+    DirectRoute directRoute() {
+        return routes.direct();
     }
 
     /** Adds the gRPC services. */

@@ -12,6 +12,7 @@ import dev.rollcall.agent.server.log.ProcessLog;
 import dev.rollcall.agent.store.Member;
 import dev.rollcall.agent.store.etcd.MemberBackend;
 import dev.rollcall.agent.store.etcd.serving.StoreViews;
+import dev.rollcall.agent.transport.http.body.SharedLists;
 import dev.rollcall.agent.transport.server.ClientConnections;
 import dev.rollcall.agent.transport.server.ClientMemoryLimiter;
 import dev.rollcall.registry.core.checks.ProbeProblems;
@@ -49,10 +50,12 @@ record LimitMetrics(Metrics metrics) {
                 .help("Large requests that wait for memory.");
         metrics.counter("rollcall_client_connections_cut_total", memory::closedConnections)
                 .help("Connections closed because they held too much memory.");
-        metrics.gauge("rollcall_response_cache_bytes", memory::cachedBytes)
-                .help("Memory of the cached responses to HTTP lookups.");
-        metrics.counter("rollcall_response_cache_hits_total", memory::cacheHits)
-                .help("HTTP lookups that got a cached response, because their list had not changed.");
+        metrics.gauge("rollcall_response_cache_bytes", SharedLists.OF_PROCESS::bytes)
+                .help("Memory of the encoded bodies that are kept for HTTP lookups.");
+        metrics.counter("rollcall_response_cache_hits_total", SharedLists.OF_PROCESS::hits)
+                .help("Times that an HTTP lookup found its body encoded, because its list had not changed.");
+        metrics.counter("rollcall_direct_lookups_total", memory::directReplies)
+                .help("HTTP lookups that were answered at once from memory, without the router.");
     }
 
     /** Metrics of the process log. */

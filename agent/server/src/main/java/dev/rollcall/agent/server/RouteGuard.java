@@ -3,9 +3,11 @@ package dev.rollcall.agent.server;
 import dev.rollcall.agent.adapters.http.operator.OperatorRoutes;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.server.identity.Strangers;
+import dev.rollcall.agent.transport.http.HostHeaderFilter;
 import dev.rollcall.agent.transport.http.PathPrefixes;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
@@ -38,6 +40,12 @@ record RouteGuard(Gate gate, Strangers strangers) {
                 context.next();
             }
         });
+    }
+
+    /** Returns a direct route behind the same checks. It has to ask the gate for its caller itself, as each route of a lookup does. */
+    DirectRoute guard(DirectRoute lookups, List<String> hostNames) {
+        HostHeaderFilter hosts = new HostHeaderFilter(hostNames);
+        return request -> hosts.accepts(request) && strangers.admits(request) ? lookups.reply(request) : null;
     }
 
     private void check(RoutingContext context) {

@@ -1,9 +1,12 @@
 package dev.rollcall.agent.discovery.access;
 
+import dev.rollcall.agent.discovery.access.Identities.Asks;
 import dev.rollcall.agent.transport.call.BasicCredentials;
 import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.agent.transport.net.RelayHeaders;
 import dev.rollcall.agent.transport.server.ServerCall;
@@ -21,6 +24,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -57,8 +61,23 @@ public final class Gate {
      * @param isTrusted whether it comes from one of the {@link AccessPolicy#anonymous} hosts
      * @param isCertified whether its connection has a verified certificate, with or without the name of a user
      * @param challenge asks the client for credentials
+     * @param isDirect whether a {@link DirectRoute} tries it, so that the store is not asked and no refusal counts
      */
-    record Request(Caller caller, boolean isTrusted, boolean isCertified, Supplier<String> route, Runnable challenge) {
+    record Request(
+            Caller caller,
+            boolean isTrusted,
+            boolean isCertified,
+            Supplier<String> route,
+            Runnable challenge,
+            boolean isDirect) {
+        Request(Caller caller, boolean isTrusted, boolean isCertified, Supplier<String> route, Runnable challenge) {
+            this(caller, isTrusted, isCertified, route, challenge, false);
+        }
+
+        Asks asks() {
+            return isDirect ? Asks.NEVER : Asks.IF_OLD;
+        }
+
         /** Whether it may look up without being a user, unless lookups need read permission. */
         boolean isInsider() {
             return isTrusted || isCertified;
@@ -74,7 +93,11 @@ public final class Gate {
     }
 
     private boolean isTrusted(ApiRequest http) {
-        return policy.trusts(http.isLocal(), http::hasHeader);
+        return isTrusted(http.head());
+    }
+
+    private boolean isTrusted(RequestHead head) {
+        return policy.trusts(head.isLocal(), head::hasHeader);
     }
 
     private boolean isInsider(ApiRequest http) {
@@ -82,7 +105,18 @@ public final class Gate {
     }
 
     private boolean isCertified(ApiRequest http) {
-        return http.isCertified(policy.certificates());
+        return http.head().isCertified(policy.certificates());
+    }
+
+    /** Like {@link #identifyLookup}, for a {@link DirectRoute}. Returns null unless the caller is known to be admitted. */
+    public @Nullable ReadScope directScope(RequestHead head) {
+        boolean trusted = isTrusted(head);
+        boolean certified = head.isCertified(policy.certificates());
+        if (!policy.readPermission() && (trusted || certified)) {
+            return ReadScope.OPEN;
+        }
+        Request request = new Request(caller(head), trusted, certified, head::path, () -> {}, true);
+        return readRights(request).succeeded() ? new ReadScope(this, request, () -> true) : null;
     }
 
     boolean actsAsAgent(Request request) {
@@ -111,11 +145,17 @@ public final class Gate {
         return refusals;
     }
 
-    /** On a voter, the programs of the host act as its user, and not as that of the agent. */
+    /** Returns the caller that a login has attached, or else that of the request's credentials. */
     public Caller caller(ApiRequest http) {
-        Caller given = http.caller(policy.certificates());
+        Caller loggedIn = http.attached(Caller.class);
+        return loggedIn != null ? loggedIn : caller(http.head());
+    }
+
+    /** On a voter, the programs of the host act as its user, and not as that of the agent. */
+    private Caller caller(RequestHead head) {
+        Caller given = Caller.ofDiscovery(head, policy.certificates());
         String host = policy.hostUser();
-        return host != null && !policy.lendsUser() && !given.hasCredentials() && isTrusted(http)
+        return host != null && !policy.lendsUser() && !given.hasCredentials() && isTrusted(head)
                 ? given.as(host)
                 : given;
     }
@@ -146,7 +186,7 @@ public final class Gate {
      * @param forChange false for a lookup, which may need no caller
      */
     public Future<?> logIn(ApiRequest http, boolean forChange) {
-        BasicCredentials credentials = http.basicCredentials();
+        BasicCredentials credentials = BasicCredentials.of(http.head());
         if (credentials == null
                 || http.attached(Caller.class) != null
                 || users.authentication().isDisabled()
@@ -216,7 +256,7 @@ public final class Gate {
     }
 
     private Future<Rights> lookupRights(Request request) {
-        return requireUser(request, identities.ofLookup(request.caller()));
+        return requireUser(request, identities.ofLookup(request.caller(), request.asks()));
     }
 
     private Future<Rights> trustedRights(Request request) {
@@ -225,13 +265,13 @@ public final class Gate {
         }
         // Without --read-user, what the agent holds was read as its user.
         return users.reader() == null
-                ? identities.ofTrusted().otherwise(GrantedRights.UNLIMITED)
-                : identities.ofTrusted().recover(cause -> Future.failedFuture(failure(request, cause)));
+                ? identities.ofTrusted(request.asks()).otherwise(GrantedRights.UNLIMITED)
+                : identities.ofTrusted(request.asks()).recover(cause -> Future.failedFuture(failure(request, cause)));
     }
 
     /** A {@code --read-user} for Consul's keys alone admits no one, because empty lists would pass for true. */
     private Future<Rights> readerRights(Request request) {
-        return identities.ofReader().transform((rights, cause) -> {
+        return identities.ofReader(request.asks()).transform((rights, cause) -> {
             if (cause != null) {
                 return Future.failedFuture(
                         StoreErrors.isDenied(cause) ? withoutCredentials(request) : failure(request, cause));
@@ -241,16 +281,6 @@ public final class Gate {
                     ? Future.failedFuture(withoutCredentials(request))
                     : answered(request, rights);
         });
-    }
-
-    /** Whether a caller that is no insider may still read all services, as far as that is known without waiting. */
-    @SuppressWarnings("ReferenceEquality")
-    boolean readsAllAtOnce(Caller caller) {
-        if (users.authentication().isDisabled()) {
-            return true;
-        }
-        Rights rights = identities.ofLookup(caller).result();
-        return rights != null && rights != GrantedRights.NONE;
     }
 
     /** Returns the rights of the caller itself. Fails with a {@link RejectedException} unless it has valid credentials or needs none. */
@@ -281,10 +311,10 @@ public final class Gate {
     /** Asks what lookups without credentials may read, because the first one may come while the store is away. */
     public void learnOwnAccess() {
         if (policy.readPermission()) {
-            var unusedTrusted = identities.ofTrusted();
+            var unusedTrusted = identities.ofTrusted(Asks.IF_OLD);
         }
         if (policy.readPermission() || users.reader() != null) {
-            var unusedReader = identities.ofReader().compose(rights -> rights.coversAll(Rights.Action.READ));
+            var unusedReader = identities.ofReader(Asks.IF_OLD).compose(rights -> rights.coversAll(Rights.Action.READ));
         }
     }
 
@@ -343,8 +373,10 @@ public final class Gate {
 
     /** Counts and logs a refusal. */
     RejectedException refuse(Request request, int status, String user, String reason) {
-        refusals.add(
-                status, request.route().get(), request.caller().address(), () -> Future.succeededFuture(user), reason);
+        if (!request.isDirect()) {
+            String route = request.route().get();
+            refusals.add(status, route, request.caller().address(), () -> Future.succeededFuture(user), reason);
+        }
         if (status == 401) {
             request.challenge().run();
         }
@@ -413,16 +445,15 @@ public final class Gate {
     /** Returns the test of the services that DNS may show; null if it shows all. */
     public @Nullable Function<String, Future<Boolean>> readableByDns(Vertx vertx) {
         Context loop = vertx.getOrCreateContext();
+        BiFunction<Asks, String, Future<Boolean>> allows = (asks, service) ->
+                identities.ofReader(asks).compose(rights -> rights.allows(Rights.Action.READ, service));
         Function<String, Future<Boolean>> readable = service -> {
-            Future<Boolean> known = identities.ofReaderAtOnce(service);
-            if (known != null) {
-                return known;
-            }
+            Future<Boolean> known = allows.apply(Asks.NEVER, service);
             // The threads of DNS have no timers.
-            return Future.future(asked -> loop.runOnContext(task -> identities
-                    .ofReader()
-                    .compose(rights -> rights.allows(Rights.Action.READ, service))
-                    .onComplete(asked)));
+            return known.isComplete()
+                    ? known
+                    : Future.future(asked -> loop.runOnContext(
+                            task -> allows.apply(Asks.IF_OLD, service).onComplete(asked)));
         };
         return policy.readPermission() ? readable : null;
     }

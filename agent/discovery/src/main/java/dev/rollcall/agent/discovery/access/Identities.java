@@ -63,6 +63,15 @@ final class Identities {
     /** Until when the store is taken to lack {@link EtcdMethod#IDENTIFY}. */
     private volatile long probedUntilNanos = System.nanoTime();
 
+    /** When the store is asked for the rights of a caller. */
+    enum Asks {
+        /** For a change. */
+        ALWAYS,
+        IF_OLD,
+        /** The result never completes unless it is current, and can be applied without a call. */
+        NEVER
+    }
+
     private enum Own {
         AGENT,
         /** Trusted callers without credentials, which read what the user of the agent may. */
@@ -111,25 +120,29 @@ final class Identities {
      * {@linkplain AuthenticationState#hasAnswer answer} grants everything, which only callers on its host may get.
      */
     Future<Rights> of(Caller caller, boolean forChange) {
+        return of(caller, forChange ? Asks.ALWAYS : Asks.IF_OLD);
+    }
+
+    private Future<Rights> of(Caller caller, Asks asks) {
         String token = caller.token();
         // The store would report the rights of any user that such a token names.
         if (token != null && (!isHeaderValue(token) || TokenFormats.Forwarded.parse(token) != null)) {
-            return of(ANONYMOUS, forChange)
+            return of(ANONYMOUS, asks)
                     .compose(anonymous -> anonymous.equals(GrantedRights.UNLIMITED)
                             ? Future.succeededFuture(anonymous)
                             : Future.failedFuture(EtcdError.INVALID_AUTH_TOKEN.exception()));
         }
         Caller key = TokenBackend.credentialsOf(caller);
-        return of(key, () -> new TokenBackend(users.clients(), key), forChange);
+        return of(key, () -> new TokenBackend(users.clients(), key), asks);
     }
 
     /** Like {@link #of}. Until the store responds, a token has the rights that {@link #assumeOwnReads} has for it. */
-    Future<Rights> ofLookup(Caller caller) {
+    Future<Rights> ofLookup(Caller caller, Asks asks) {
         String token = caller.token();
         SavedToken saved = token == null || users.authentication().isKnown() ? null : SavedToken.of(token);
         return saved != null && known.containsKey(saved)
-                ? of(saved, () -> new TokenBackend(users.clients(), TokenBackend.credentialsOf(caller)), false)
-                : of(caller, false);
+                ? of(saved, () -> new TokenBackend(users.clients(), TokenBackend.credentialsOf(caller)), asks)
+                : of(caller, asks);
     }
 
     private static boolean isHeaderValue(String token) {
@@ -142,12 +155,12 @@ final class Identities {
     }
 
     Future<Rights> ofAgent(boolean forChange) {
-        return of(Own.AGENT, users::agent, forChange);
+        return of(Own.AGENT, users::agent, forChange ? Asks.ALWAYS : Asks.IF_OLD);
     }
 
     /** Returns the rights of trusted callers without credentials. They decide only about reads. */
-    Future<Rights> ofTrusted() {
-        return of(Own.TRUSTED, users::agent, false);
+    Future<Rights> ofTrusted(Asks asks) {
+        return of(Own.TRUSTED, users::agent, asks);
     }
 
     /** Returns what {@link #ofTrusted}, {@code --read-user} and some long-lived tokens may read, as far as it is known. */
@@ -195,24 +208,14 @@ final class Identities {
     }
 
     /** Returns the rights of {@code --read-user}; without one, those of a caller without credentials. */
-    Future<Rights> ofReader() {
+    Future<Rights> ofReader(Asks asks) {
         Backend reader = users.reader();
-        return reader == null ? of(ANONYMOUS, false) : of(Own.READER, () -> reader, false);
+        return reader == null ? of(ANONYMOUS, asks) : of(Own.READER, () -> reader, asks);
     }
 
     /** Returns the rights of the user of those requests to Consul's keys that have no credentials. */
     Future<Rights> ofReaderOrAgent() {
-        return users.reader() == null ? ofAgent(false) : ofReader();
-    }
-
-    /** Returns whether {@link #ofReader} may read a service, if that needs no call; otherwise null. */
-    @Nullable
-    Future<Boolean> ofReaderAtOnce(String service) {
-        Known last = usable(users.reader() == null ? ANONYMOUS : Own.READER);
-        boolean current = last != null && System.nanoTime() - last.askedNanos() <= CURRENT_NANOS;
-        return last != null && current && last.rights() instanceof GrantedRights granted
-                ? granted.allows(Rights.Action.READ, service)
-                : null;
+        return users.reader() == null ? ofAgent(false) : ofReader(Asks.IF_OLD);
     }
 
     /** Whether an agent without a store has ever refused the question. */
@@ -221,12 +224,17 @@ final class Identities {
     }
 
     @SuppressWarnings("ReferenceEquality")
-    private Future<Rights> of(Object key, Supplier<Backend> backend, boolean forChange) {
+    private Future<Rights> of(Object key, Supplier<Backend> backend, Asks asks) {
         Known last = usable(key);
         long ageNanos = last == null ? Long.MAX_VALUE : System.nanoTime() - last.askedNanos();
+        if (asks == Asks.NEVER) {
+            return last != null && ageNanos <= CURRENT_NANOS && last.rights() instanceof GrantedRights
+                    ? Future.succeededFuture(last.rights())
+                    : Promise.<Rights>promise().future();
+        }
         // Without authentication, a store that hangs must not delay each change.
         if (last == null
-                || (forChange && (last.confirmed() || last.rights() != GrantedRights.UNLIMITED))
+                || (asks == Asks.ALWAYS && (last.confirmed() || last.rights() != GrantedRights.UNLIMITED))
                 || ageNanos > USABLE_NANOS) {
             return refresh(key, backend.get(), last);
         }

@@ -58,13 +58,6 @@ public final class ReadScope {
         return beganUnchecked && Objects.requireNonNull(gate).isAuthenticationEnabled();
     }
 
-    /** Returns a test of whether an equal request would pass with an {@linkplain #isOpen open} scope. It does not refer to this one. */
-    public BooleanSupplier staysOpen() {
-        Gate checker = gate;
-        Caller caller = request.caller();
-        return checker == null ? () -> true : () -> checker.readsAllAtOnce(caller);
-    }
-
     /** Reads a service if the request may. */
     public <T> Future<T> read(String service, Supplier<Future<T>> read) {
         return gate == null

@@ -3,7 +3,7 @@ package dev.rollcall.agent.server.identity;
 import dev.rollcall.agent.server.config.AgentConfig;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.http.Problem;
-import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.server.ServiceRegistry;
 import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.ext.web.RoutingContext;
@@ -50,21 +50,21 @@ public record Strangers(AgentConfig config, BooleanSupplier authentication, Pred
 
     /** Returns whether an HTTP request may go on, and otherwise responds to it. The files of the web page are open. */
     public boolean admits(RoutingContext context) {
-        boolean admitted = !mayConnect() || isKnown(context);
+        boolean admitted =
+                admits(RequestHead.of(context)) || context.normalizedPath().matches("/ui(/.*)?|/");
         if (!admitted) {
             Problem.send(context, 401, REFUSAL);
         }
         return admitted;
     }
 
-    private boolean isKnown(RoutingContext context) {
-        ApiRequest request = ApiRequest.of(context);
-        SSLSession session = context.request().sslSession();
-        return request.isLocal()
-                || authentication.getAsBoolean()
-                || request.isCertified(config.tls()::clientName)
-                || (session != null && hasKey(config.tls().clientName(session)))
-                || context.normalizedPath().matches("/ui(/.*)?|/");
+    public boolean admits(RequestHead request) {
+        if (request.isLocal() || !mayConnect() || authentication.getAsBoolean()) {
+            return true;
+        }
+        SSLSession session = request.session();
+        return request.isCertified(config.tls()::clientName)
+                || (session != null && hasKey(config.tls().clientName(session)));
     }
 
     private boolean hasKey(@Nullable String name) {

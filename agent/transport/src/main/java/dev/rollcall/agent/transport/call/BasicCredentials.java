@@ -1,7 +1,7 @@
 package dev.rollcall.agent.transport.call;
 
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +12,8 @@ public record BasicCredentials(String user, String password) {
     private static final String SCHEME = "Basic ";
 
     /** Returns null for another scheme. A malformed value gives an empty user, which no store accepts. */
-    public static @Nullable BasicCredentials of(HttpServerRequest request) {
-        String header = request.getHeader(HttpHeaders.AUTHORIZATION);
+    public static @Nullable BasicCredentials of(RequestHead request) {
+        String header = request.header(HttpHeaders.AUTHORIZATION);
         if (header == null || !header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
             return null;
         }

@@ -1,14 +1,13 @@
 package dev.rollcall.agent.transport.call;
 
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.RelayHeaders;
 import dev.rollcall.storage.api.UserNames;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
-import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.SocketAddress;
 import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +36,7 @@ public record Caller(
     private static final AsciiString TOKEN = AsciiString.cached(CallContext.TOKEN_KEY);
     private static final AsciiString FORWARDED = AsciiString.cached(CallContext.FORWARDED_KEY);
     private static final AsciiString USER = AsciiString.cached(CallContext.USER_KEY);
+    private static final AsciiString CONSUL_TOKEN = AsciiString.cached("x-consul-token");
     private static final String BEARER = "Bearer ";
     /** Browsers cannot set the Authorization header of a WebSocket, so they send the token as a second protocol. */
     private static final String BEARER_PROTOCOL = "Bearer,";
@@ -101,33 +101,20 @@ public record Caller(
         }
         String token = request.getHeader("Grpc-Metadata-" + CallContext.TOKEN_KEY);
         String text = withoutScheme(token == null ? request.getHeader(HttpHeaders.AUTHORIZATION) : token);
-        boolean direct = text == null && isLocal(request) && !RelayHeaders.isRelayed(request.headers()::contains);
+        boolean direct = text == null
+                && HostAddress.isLocal(request.connection())
+                && !RelayHeaders.isRelayed(request.headers()::contains);
         return new Caller(Kind.CLIENT, String.valueOf(request.remoteAddress()), text, null, null, direct);
     }
 
-    /** Whether a request comes from the loopback interface or a unix socket. */
-    public static boolean isLocal(HttpServerRequest request) {
-        HttpConnection connection = request.connection();
-        SocketAddress remote = connection.remoteAddress();
-        String host = remote == null ? null : remote.hostAddress();
-        if (host == null) {
-            return connection.localAddress().isDomainSocket();
-        }
-        return host.indexOf(':') < 0 ? host.startsWith("127.") : HostAddress.isLoopback(host);
-    }
-
-    /** Returns the caller of a request to Consul's API. The order is that of Consul, which ignores other schemes. */
-    public static Caller ofConsul(HttpServerRequest request) {
-        return of(request, consulToken(request));
-    }
-
-    private static @Nullable String consulToken(HttpServerRequest request) {
-        String token = request.query() == null ? "" : request.getParam("token", "");
-        token = token.isEmpty() ? request.getHeader("X-Consul-Token") : token;
+    /** The order is that of Consul, which ignores other schemes. */
+    private static @Nullable String consulToken(RequestHead request) {
+        String token = request.param("token", "");
+        token = token.isEmpty() ? request.header(CONSUL_TOKEN) : token;
         if (token != null && !token.isEmpty()) {
             return token;
         }
-        String header = request.getHeader(HttpHeaders.AUTHORIZATION);
+        String header = request.header(HttpHeaders.AUTHORIZATION);
         boolean bearer = header != null && header.startsWith(BEARER);
         return bearer ? header.substring(BEARER.length()).strip() : null;
     }
@@ -137,17 +124,17 @@ public record Caller(
      *
      * @param nameOf returns the user that the certificate of a session stands for; null for none
      */
-    public static Caller ofDiscovery(HttpServerRequest request, Function<SSLSession, @Nullable String> nameOf) {
+    public static Caller ofDiscovery(RequestHead request, Function<SSLSession, @Nullable String> nameOf) {
         String token = consulToken(request);
-        String header = token == null ? request.getHeader(HttpHeaders.AUTHORIZATION) : null;
+        String header = token == null ? request.header(HttpHeaders.AUTHORIZATION) : null;
         if (header != null && !header.isEmpty()) {
             // etcd's form has no scheme. Other schemes belong to a proxy.
             boolean bearer = header.regionMatches(true, 0, BEARER, 0, BEARER.length());
             token = bearer ? header.substring(BEARER.length()).strip() : header.indexOf(' ') < 0 ? header : null;
         }
-        SSLSession session = token == null ? request.sslSession() : null;
+        SSLSession session = token == null ? request.session() : null;
         String name = session == null ? null : nameOf.apply(session);
-        return new Caller(Kind.CLIENT, String.valueOf(request.remoteAddress()), token, name);
+        return new Caller(Kind.CLIENT, request.address(), token, name);
     }
 
     /** Whether the caller has a token or a certificate that counts. */

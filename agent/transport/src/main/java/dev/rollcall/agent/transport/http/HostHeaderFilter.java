@@ -1,9 +1,9 @@
 package dev.rollcall.agent.transport.http;
 
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.client.syntax.Authority;
 import io.netty.util.NetUtil;
 import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.RoutingContext;
 import java.util.HashSet;
 import java.util.List;
@@ -33,13 +33,17 @@ public final class HostHeaderFilter {
 
     /** Returns whether a request may go on, and otherwise responds to it. */
     public boolean admits(RoutingContext context) {
-        String header = context.request().getHeader(HttpHeaders.HOST);
-        if (allowAll || context.request().version() == HttpVersion.HTTP_2 || header == null || accepts(header)) {
+        if (accepts(RequestHead.of(context))) {
             return true;
         }
         String advice = "use an IP address of this agent, or add the name to --host-whitelist";
         Problem.send(context, 421, "unknown host name: " + advice);
         return false;
+    }
+
+    public boolean accepts(RequestHead request) {
+        String header = allowAll || request.isHttp2() ? null : request.header(HttpHeaders.HOST);
+        return header == null || accepts(header);
     }
 
     /** Returns the host of a Host header; empty if the header is invalid. */

@@ -2,6 +2,7 @@ package dev.rollcall.agent.transport.http;
 
 import dev.rollcall.agent.transport.http.body.PacedResponse;
 import dev.rollcall.agent.transport.http.body.SharedLists;
+import dev.rollcall.agent.transport.http.message.Reply;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -11,6 +12,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,6 +109,12 @@ public final class ListResponses {
         return send(context, parts, 1);
     }
 
+    /** Returns false if there are too many lists; the response then has only the headers. */
+    public boolean send(RoutingContext context, Reply reply) {
+        reply.putHeaders(context.response());
+        return send(context, reply.parts());
+    }
+
     /**
      * Sends a list that counts with its size. A lone list of any size is accepted.
      *
@@ -172,8 +180,13 @@ public final class ListResponses {
 
     /** Marks a response if its list is incomplete. */
     public static void markIncomplete(RoutingContext context, boolean incomplete) {
+        markIncomplete(context.response()::putHeader, incomplete);
+    }
+
+    /** @param headers adds a header */
+    public static void markIncomplete(BiConsumer<CharSequence, CharSequence> headers, boolean incomplete) {
         if (incomplete) {
-            context.response().putHeader("X-Rollcall-Incomplete", "true");
+            headers.accept("X-Rollcall-Incomplete", "true");
         }
     }
 }

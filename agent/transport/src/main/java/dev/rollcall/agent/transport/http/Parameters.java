@@ -1,6 +1,7 @@
 package dev.rollcall.agent.transport.http;
 
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.registry.platform.settings.Booleans;
 import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.Handler;
@@ -61,7 +62,7 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
                         400, "the header " + header + " is not supported, so nothing was changed: remove it");
             }
         }
-        check(context, true);
+        check(queryOf(context), true);
     }
 
     /**
@@ -70,24 +71,27 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
      * @throws RejectedException if a parameter is misspelt, belongs to another route, or has two values
      */
     public void checkRead(RoutingContext context) {
-        check(context, false);
+        checkRead(queryOf(context));
+    }
+
+    /** @param given the parameters of the query alone */
+    public void checkRead(MultiMap given) {
+        check(given, false);
     }
 
     public List<String> names() {
         return both(single, repeatable);
     }
 
-    /** Whether the route takes all parameters of a request. */
-    public boolean takesAll(RoutingContext context) {
-        return context.request().query() == null
-                || context.queryParams().names().stream().allMatch(name -> takes(name.toLowerCase(Locale.ROOT)));
+    /** The parameters of the request also have those of its path. */
+    private static MultiMap queryOf(RoutingContext context) {
+        return context.request().query() == null ? MultiMap.caseInsensitiveMultiMap() : context.queryParams();
     }
 
-    private void check(RoutingContext context, boolean change) {
-        if (context.request().query() == null) {
+    private void check(MultiMap given, boolean change) {
+        if (given.isEmpty()) {
             return;
         }
-        MultiMap given = context.queryParams();
         for (String written : given.names()) {
             String name = written.toLowerCase(Locale.ROOT);
             if (single.contains(name)) {
@@ -109,10 +113,6 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
         return foreign.contains(name) || (name.endsWith("s") && foreign.contains(name.substring(0, name.length() - 1)));
     }
 
-    private boolean takes(String name) {
-        return single.contains(name) || repeatable.contains(name);
-    }
-
     private static RejectedException unknown(String name, @Nullable String meant, List<String> known) {
         String step = meant != null
                 ? "write " + meant
@@ -131,7 +131,11 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
      * @throws RejectedException if it has another value
      */
     public static boolean flag(RoutingContext context, String name) {
-        String text = context.request().getParam(name, "false");
+        return flag(RequestHead.of(context), name);
+    }
+
+    public static boolean flag(RequestHead request, String name) {
+        String text = request.param(name, "false");
         Boolean value = text.isEmpty() ? Boolean.TRUE : Booleans.parse(text);
         if (value == null) {
             throw invalid(name);
@@ -141,11 +145,15 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
 
     /** Like {@link #flag}, but accepts only {@code true} and {@code false}, because {@code wait=1} could mean a time. */
     public static boolean exactFlag(RoutingContext context, String name) {
-        String text = context.request().getParam(name, "false");
-        if (!text.equals(Boolean.toString(flag(context, name)))) {
+        return exactFlag(RequestHead.of(context), name);
+    }
+
+    public static boolean exactFlag(RequestHead request, String name) {
+        boolean value = flag(request, name);
+        if (!request.param(name, "false").equals(Boolean.toString(value))) {
             throw invalid(name);
         }
-        return flag(context, name);
+        return value;
     }
 
     private static RejectedException invalid(String name) {

@@ -3,16 +3,12 @@ package dev.rollcall.agent.transport.http;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Lists the routes of a router as text. */
 public final class RouteList {
-    /** The key in the metadata of a route that matches its requests itself. The value is the list of its lines. */
-    public static final String LISTED_AS = "listed-as";
-
     private RouteList() {}
 
     /** Returns a line for each route, with its methods if it does not take all. */
@@ -26,8 +22,7 @@ public final class RouteList {
 
     private static Stream<String> lines(Route route) {
         if (route.getPath() == null && !route.isRegexPath()) {
-            List<String> listed = route.getMetadata(LISTED_AS);
-            return listed == null ? Stream.empty() : listed.stream();
+            return Stream.empty();
         }
         String path = route.getPath() == null ? route.getName() : route.getPath() + (route.isExactPath() ? "" : "*");
         Set<HttpMethod> methods = route.methods();

@@ -1,6 +1,8 @@
 package dev.rollcall.agent.transport.net;
 
 import io.netty.util.NetUtil;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
@@ -174,5 +176,15 @@ public final class HostAddress {
         } catch (UnknownHostException e) {
             throw new IllegalStateException("unexpected address length: " + address.length + " bytes", e);
         }
+    }
+
+    /** Whether a connection comes from the loopback interface or a unix socket. */
+    public static boolean isLocal(HttpConnection connection) {
+        SocketAddress remote = connection.remoteAddress();
+        String host = remote == null ? null : remote.hostAddress();
+        if (host == null) {
+            return connection.localAddress().isDomainSocket();
+        }
+        return host.indexOf(':') < 0 ? host.startsWith("127.") : isLoopback(host);
     }
 }

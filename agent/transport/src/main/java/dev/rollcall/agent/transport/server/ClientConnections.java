@@ -17,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -153,22 +152,6 @@ public final class ClientConnections {
     public static @Nullable ClientMemory memoryOf(HttpServerRequest request) {
         ConnectionTimeouts timeouts = timeoutsOf(request);
         return timeouts == null ? null : timeouts.account();
-    }
-
-    /**
-     * Lets the server repeat the response to a request for all requests with the same URI and headers, without calling its handler.
-     * So the response must not depend on the connection. Call it on the request's event loop, before the response begins.
-     *
-     * @param valid whether the handler would give the same response again; tested for each request, outside a Vert.x context
-     * @see ResponseCacheHandler
-     */
-    public static void cacheResponse(HttpServerRequest request, BooleanSupplier valid) {
-        ConnectionTimeouts timeouts = timeoutsOf(request);
-        ResponseCacheHandler cache =
-                timeouts == null ? null : timeouts.pipeline().get(ResponseCacheHandler.class);
-        if (cache != null) {
-            cache.cacheResponse(valid);
-        }
     }
 
     /** Completes when the connection of a request closes, and is the same object for all its requests. Null as for {@link #memoryOf}. */

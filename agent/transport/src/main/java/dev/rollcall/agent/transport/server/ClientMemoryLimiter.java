@@ -33,12 +33,6 @@ public final class ClientMemoryLimiter {
     /** Large requests that can wait, each with one window; fewer if that is the smallest window. */
     private static final int WAITING_REQUESTS = 128;
 
-    /** The response caches of all event loops take this part of {@link Limits#heldBytes} in addition. */
-    private static final int CACHE_DIVISOR = 32;
-
-    /** Of one event loop. */
-    private static final long MAX_CACHE_BYTES = 1 << 20;
-
     private final Limits limits;
     private final List<EventLoopLimiter> loops = new CopyOnWriteArrayList<>();
     private final ThreadLocal<EventLoopLimiter> own;
@@ -46,6 +40,7 @@ public final class ClientMemoryLimiter {
     final LargeRequestQueue largeRequests;
     final LongAdder closedConnections = new LongAdder();
     final LongAdder refusedCalls = new LongAdder();
+    final LongAdder directReplies = new LongAdder();
 
     /**
      * @param eventLoops that share the open calls, so that none has to ask the others for each call. Bytes are not shared out: one
@@ -59,9 +54,8 @@ public final class ClientMemoryLimiter {
                 Math.min(waitingBytes / WAITING_REQUESTS, ConnectionLimits.STREAM_WINDOW_BYTES));
         largeRequests = new LargeRequestQueue(limits.heldBytes() / 4, waitingBytes);
         long callsEach = Math.max(1, limits.openCalls() / eventLoops);
-        long cacheBytesEach = Math.min(MAX_CACHE_BYTES, limits.heldBytes() / CACHE_DIVISOR / eventLoops);
         own = ThreadLocal.withInitial(() -> {
-            EventLoopLimiter limiter = new EventLoopLimiter(vertx, this, callsEach, cacheBytesEach);
+            EventLoopLimiter limiter = new EventLoopLimiter(vertx, this, callsEach);
             loops.add(limiter);
             return limiter;
         });
@@ -92,14 +86,9 @@ public final class ClientMemoryLimiter {
         return connectionBytes() + largeRequests.heldBytes();
     }
 
-    /** Memory of the cached HTTP responses. */
-    public long cachedBytes() {
-        return loops.stream().mapToLong(loop -> loop.responses.bytes()).sum();
-    }
-
-    /** HTTP requests that were served from the response cache. */
-    public long cacheHits() {
-        return loops.stream().mapToLong(loop -> loop.responses.hits()).sum();
+    /** HTTP requests that were answered without the router. */
+    public long directReplies() {
+        return directReplies.sum();
     }
 
     /** Large requests that wait for memory. */

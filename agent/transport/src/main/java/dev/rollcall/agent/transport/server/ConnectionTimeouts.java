@@ -159,13 +159,15 @@ final class ConnectionTimeouts extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Vert.x serves HTTP/2 requests of this connection. Further calls do nothing. */
-    void startPlainHttp2(HttpConnection connection) {
-        if (!plainHttp2) {
-            plainHttp2 = true;
-            context().pipeline().addAfter(context().name(), null, new OutboundBuffer(account));
-            startPings(() -> connection.ping(Buffer.buffer(new byte[Long.BYTES])));
+    /** Vert.x serves HTTP/2 requests of this connection. Further calls do nothing, and return false. */
+    boolean startPlainHttp2(HttpConnection connection) {
+        if (plainHttp2) {
+            return false;
         }
+        plainHttp2 = true;
+        context().pipeline().addAfter(context().name(), null, new OutboundBuffer(account));
+        startPings(() -> connection.ping(Buffer.buffer(new byte[Long.BYTES])));
+        return true;
     }
 
     private void checkActivity() {

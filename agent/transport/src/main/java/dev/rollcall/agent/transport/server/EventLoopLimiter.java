@@ -31,8 +31,6 @@ final class EventLoopLimiter {
     /** Progress is at least this part of what is held: small calls must not protect large responses that are not read. */
     private static final int MIN_PROGRESS_DIVISOR = 100;
 
-    final ResponseCache responses;
-
     private final Vertx vertx;
     private final ClientMemoryLimiter all;
     private final long maxOpenCalls;
@@ -133,8 +131,7 @@ final class EventLoopLimiter {
         }
     }
 
-    EventLoopLimiter(Vertx vertx, ClientMemoryLimiter all, long maxOpenCalls, long cacheBytes) {
-        this.responses = new ResponseCache(cacheBytes);
+    EventLoopLimiter(Vertx vertx, ClientMemoryLimiter all, long maxOpenCalls) {
         this.vertx = vertx;
         this.all = all;
         this.maxOpenCalls = maxOpenCalls;
@@ -172,6 +169,10 @@ final class EventLoopLimiter {
     /** Counts a call that is refused for lack of memory. */
     void countRefusal() {
         all.refusedCalls.increment();
+    }
+
+    void countDirectReply() {
+        all.directReplies.increment();
     }
 
     /** Whether there is memory for another response. Closes stalled connections if there is not. */

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.transport.server;
 
+import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.net.DecodeQueue;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -51,14 +52,20 @@ public final class GrpcServer {
      * @param addresses port 0 takes a free one
      * @param eventLoops that connections are spread over
      * @param tls null for plain text
+     * @param direct is offered the GET requests before the handler of plain HTTP
      */
     public record Config(
             List<SocketAddress> addresses,
             int eventLoops,
             ConnectionLimits limits,
-            @Nullable ServerTls tls) {
+            @Nullable ServerTls tls,
+            DirectRoute direct) {
         public Config {
             addresses = List.copyOf(addresses);
+        }
+
+        public Config(List<SocketAddress> addresses, int eventLoops, ConnectionLimits limits, @Nullable ServerTls tls) {
+            this(addresses, eventLoops, limits, tls, DirectRoute.NONE);
         }
     }
 
@@ -84,7 +91,7 @@ public final class GrpcServer {
         this.config = config;
         this.connections = connections;
         this.gate = gate;
-        this.http = new HttpRequestLimiter(connections, http);
+        this.http = new HttpRequestLimiter(connections, http, http2 -> DirectHttp2.addTo(http2, directReplies(http2)));
         this.turns = ThreadLocal.withInitial(() -> new DecodeQueue(vertx.getOrCreateContext()));
         this.acceptHandler = new AcceptHandler(connections, this::initialize);
         this.addresses = new CopyOnWriteArrayList<>(config.addresses());
@@ -145,13 +152,16 @@ public final class GrpcServer {
         pipeline.addLast(timeouts);
         var settings = config.limits().http2Settings(connections.limiter().streamWindowBytes());
         pipeline.addLast(new ProtocolDetector(
-                settings, gate, timeouts, (detector, sent) -> addGrpcHandlers(detector, sent, timeouts), http1 -> {
-                    // The cache knows neither keys nor their revocation.
-                    if (tls == null || !tls.ofCluster() || !ConnectionOrigin.isCertified(channel)) {
-                        ResponseCacheHandler.addTo(http1, this, timeouts, connections.limiter());
-                    }
-                }));
+                settings,
+                gate,
+                timeouts,
+                (detector, sent) -> addGrpcHandlers(detector, sent, timeouts),
+                () -> DirectHttp1.addTo(timeouts, directReplies(timeouts))));
         connections.opened(channel, timeouts);
+    }
+
+    private DirectReplies directReplies(ConnectionTimeouts connection) {
+        return new DirectReplies(config.direct(), connection, connections.limiter());
     }
 
     private void addGrpcHandlers(ChannelHandlerContext detector, int sentSettings, ConnectionTimeouts timeouts) {

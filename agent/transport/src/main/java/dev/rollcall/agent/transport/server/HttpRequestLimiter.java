@@ -10,6 +10,7 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /*
  * Over HTTP/2 a client may send any number of requests and read no response. Over HTTP/1.1 its next request is not read before the last
@@ -33,11 +34,17 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
 
     private final ClientConnections connections;
     private final Handler<HttpServerRequest> handler;
+    private final Consumer<ConnectionTimeouts> onHttp2;
 
-    /** @param handler serves requests that are accepted */
-    HttpRequestLimiter(ClientConnections connections, Handler<HttpServerRequest> handler) {
+    /**
+     * @param handler serves requests that are accepted
+     * @param onHttp2 gets a connection with its first HTTP/2 request
+     */
+    HttpRequestLimiter(
+            ClientConnections connections, Handler<HttpServerRequest> handler, Consumer<ConnectionTimeouts> onHttp2) {
         this.connections = connections;
         this.handler = handler;
+        this.onHttp2 = onHttp2;
     }
 
     @Override
@@ -61,7 +68,9 @@ final class HttpRequestLimiter implements Handler<HttpServerRequest> {
             serve(request);
             return;
         }
-        connection.startPlainHttp2(request.connection());
+        if (connection.startPlainHttp2(request.connection())) {
+            onHttp2.accept(connection);
+        }
         EventLoopLimiter limiter = connections.limiter();
         // One probe for each connection is bounded by the limit of connections.
         boolean probe = !connection.hasCalls() && ProbeConnection.isProbe(request.path());

@@ -7,7 +7,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelPipeline;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
@@ -21,7 +20,6 @@ import io.netty.handler.codec.http2.Http2FrameReader;
 import io.netty.handler.codec.http2.Http2FrameWriter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -47,7 +45,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private final @Nullable ReadinessGate gate;
     private final ConnectionTimeouts timeouts;
     private final GrpcHandlers grpc;
-    private final Consumer<ChannelPipeline> http1;
+    private final Runnable http1;
     private final Http2FrameReader reader =
             new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(false, ConnectionLimits.MAX_HEADER_BYTES));
     private final Http2FrameWriter writer = new DefaultHttp2FrameWriter();
@@ -82,7 +80,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             @Nullable ReadinessGate gate,
             ConnectionTimeouts timeouts,
             GrpcHandlers grpc,
-            Consumer<ChannelPipeline> http1) {
+            Runnable http1) {
         this.settings = settings;
         this.gate = gate;
         this.timeouts = timeouts;
@@ -203,7 +201,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         ChannelHandlerContext decoder = context.pipeline().context(HttpRequestDecoder.class);
         if (decoder != null) {
             context.pipeline().addAfter(decoder.name(), null, new UpgradeFilter());
-            http1.accept(context.pipeline());
+            http1.run();
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.transport.server;
 
+import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.client.fixture.Await;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -28,6 +29,8 @@ final class TestServer implements AutoCloseable {
     private ClientConnections connections;
     private Handler<HttpServerRequest> http = request -> request.response().end("plain http\n");
 
+    private DirectRoute direct = DirectRoute.NONE;
+
     TestServer() {
         this(VertxOptions.DEFAULT_EVENT_LOOP_POOL_SIZE);
     }
@@ -49,6 +52,11 @@ final class TestServer implements AutoCloseable {
     /** Serves plain HTTP of the servers that are opened from now on. */
     TestServer http(Handler<HttpServerRequest> handler) {
         http = handler;
+        return this;
+    }
+
+    TestServer direct(DirectRoute route) {
+        direct = route;
         return this;
     }
 
@@ -79,7 +87,7 @@ final class TestServer implements AutoCloseable {
     GrpcServer listen(@Nullable ReadinessGate gate, ConnectionLimits limits, @Nullable ServerTls tls) {
         GrpcServer server = await(GrpcServer.listen(
                 vertx,
-                new GrpcServer.Config(List.of(SocketAddress.inetSocketAddress(0, "127.0.0.1")), 1, limits, tls),
+                new GrpcServer.Config(List.of(SocketAddress.inetSocketAddress(0, "127.0.0.1")), 1, limits, tls, direct),
                 connections,
                 gate,
                 http));

@@ -239,6 +239,11 @@ public final class EndpointTable implements Lookup {
         return found;
     }
 
+    @Override
+    public boolean holds(String service) {
+        return status.holds(service);
+    }
+
     /** Names without instances do not count, because any number of them can be asked for. */
     void noteUse(ServiceView view) {
         if (view.exists()) {

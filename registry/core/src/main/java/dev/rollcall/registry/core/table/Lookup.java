@@ -16,6 +16,11 @@ public interface Lookup {
      */
     Future<Found> find(String service);
 
+    /** Whether {@link #find} would not have to load a service. It may be false although the service is in memory. */
+    default boolean holds(String service) {
+        return false;
+    }
+
     /** Looks up the service of a target at its site, as do the other methods that take one. */
     default Future<Found> find(Target target) {
         return site(target.site()).find(target.service());

@@ -7,7 +7,11 @@ import dev.rollcall.agent.transport.http.AllowedMethods;
 import dev.rollcall.agent.transport.http.Bodies;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Context;
@@ -18,6 +22,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.BodyHandler;
 import java.util.Base64;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +49,33 @@ public record DnsHttpRoute(DnsService service, Gate gate) {
         router.route(PATH).handler(AllowedMethods.refuse("GET, HEAD, POST", Problem::send));
     }
 
+    /** The {@link DirectRoute} of this path. */
+    public @Nullable Reply direct(RequestHead request) {
+        ReadScope scope = request.path().equals(PATH) ? gate.directScope(request) : null;
+        String message = scope == null ? "" : request.param("dns", "");
+        DnsQuery query = message.isEmpty() || isTooLong(message) ? null : read(decode(message));
+        if (scope == null || query == null) {
+            return null;
+        }
+        AtomicReference<@Nullable Reply> reply = new AtomicReference<>();
+        service.handleDirectly(
+                query,
+                scope,
+                Unpooled.buffer(INITIAL_RESPONSE_BYTES),
+                (response, ttl) -> reply.set(replyOf(response, ttl)));
+        return reply.get();
+    }
+
+    private static boolean isTooLong(String message) {
+        return message.length() > DnsQuery.MAX_BYTES * BASE64_GROUP / BASE64_GROUP_BYTES + BASE64_GROUP;
+    }
+
     private void get(RoutingContext context) {
         String message = context.request().getParam("dns");
         if (message == null || message.isEmpty()) {
             Problem.send(
                     context, 400, "the parameter dns is missing: send a base64url DNS message as " + PATH + "?dns=..");
-        } else if (message.length() > DnsQuery.MAX_BYTES * BASE64_GROUP / BASE64_GROUP_BYTES + BASE64_GROUP) {
+        } else if (isTooLong(message)) {
             tooLarge(context);
         } else {
             respond(context, decode(message));
@@ -77,26 +103,36 @@ public record DnsHttpRoute(DnsService service, Gate gate) {
         return type != null && type.split(";", 2)[0].strip().equalsIgnoreCase(MESSAGE);
     }
 
-    private void respond(RoutingContext context, @Nullable Buffer message) {
+    /** Returns null unless the message is a valid query. */
+    private static @Nullable DnsQuery read(@Nullable Buffer message) {
         DnsQuery query = message == null ? null : DnsQuery.read(Unpooled.wrappedBuffer(message.getBytes()));
-        if (query == null || !query.isWellFormed()) {
+        return query != null && query.isWellFormed() ? query : null;
+    }
+
+    private void respond(RoutingContext context, @Nullable Buffer message) {
+        DnsQuery query = read(message);
+        if (query == null) {
             Problem.send(context, 400, "the message is not a valid DNS query");
             return;
         }
         Context loop = context.vertx().getOrCreateContext();
         ReadScope scope = ReadScope.of(ApiRequest.of(context));
         service.handle(query, scope, Unpooled.buffer(INITIAL_RESPONSE_BYTES), (response, ttl) -> {
-            Buffer body = Buffer.buffer(ByteBufUtil.getBytes(response));
-            loop.runOnContext(v -> send(context, body, ttl));
+            Reply reply = replyOf(response, ttl);
+            loop.runOnContext(v -> send(context, reply));
         });
     }
 
-    private static void send(RoutingContext context, Buffer body, int ttlSeconds) {
+    private static Reply replyOf(ByteBuf response, int ttlSeconds) {
+        return Reply.of(Buffer.buffer(ByteBufUtil.getBytes(response)))
+                .with(HttpHeaders.CONTENT_TYPE, MESSAGE)
+                .with(HttpHeaders.CACHE_CONTROL, "max-age=" + ttlSeconds);
+    }
+
+    private static void send(RoutingContext context, Reply reply) {
         if (!context.response().closed()) {
-            context.response()
-                    .putHeader(HttpHeaders.CONTENT_TYPE, MESSAGE)
-                    .putHeader(HttpHeaders.CACHE_CONTROL, "max-age=" + ttlSeconds)
-                    .end(Bodies.of(context, body));
+            reply.putHeaders(context.response())
+                    .end(Bodies.of(context, reply.parts().next()));
         }
     }
 

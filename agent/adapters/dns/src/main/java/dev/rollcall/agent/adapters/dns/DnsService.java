@@ -97,7 +97,24 @@ final class DnsService {
     void handle(DnsQuery query, ReadScope scope, ByteBuf out, ResponseHandler handler) {
         DnsResolver table = resolver;
         Request request = new Request(query, DnsResponse.MAX_TCP_BYTES, out, handler, System.nanoTime());
-        handle(request, table == null || scope.isOpen() ? table : table.restrictedTo(scope::allows), false);
+        handle(request, table == null ? null : table.of(scope, false), false);
+    }
+
+    /** Like the other method for HTTP, if the table in memory has records for a query. Otherwise nothing is sent or counted. */
+    void handleDirectly(DnsQuery query, ReadScope scope, ByteBuf out, ResponseHandler handler) {
+        DnsResolver table = resolver;
+        if (table == null
+                || !table.isLoaded()
+                || !zone.contains(query.name())
+                || zone.isOfOtherCluster(query.name(), sites.get())) {
+            return;
+        }
+        Request request = new Request(query, DnsResponse.MAX_TCP_BYTES, out, handler, System.nanoTime());
+        DnsAnswer answer = resolve(table.of(scope, true), query, false, true).result();
+        // Other servers may add to the rest.
+        if (answer != null && answer.alias() == null && !isUnknown(answer)) {
+            respond(request, answer);
+        }
     }
 
     /** @param concealed whether the query asks for metadata that its client does not get */

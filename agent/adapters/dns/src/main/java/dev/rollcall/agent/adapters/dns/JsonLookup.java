@@ -6,6 +6,7 @@ import dev.rollcall.agent.adapters.dns.resolve.DnsZone;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.core.table.Lookup;
+import dev.rollcall.registry.core.table.records.NotLoadedException;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
@@ -21,13 +22,15 @@ public record JsonLookup(Lookup lookup, DnsResolver resolver) {
 
     /**
      * @param type the name or the number of a record type
+     * @param direct see {@link DnsResolver#of}
      * @throws RejectedException if the type is not supported
      */
-    public Future<JsonObject> resolve(String name, String type, ReadScope scope) {
+    public Future<JsonObject> resolve(String name, String type, ReadScope scope, boolean direct) {
         DnsRecordType known = type(type);
-        return lookup.awaitStart()
-                .compose(started ->
-                        lookUp(scope.isOpen() ? resolver : resolver.restrictedTo(scope::allows), name, known))
+        return (direct && lookup.version() == null
+                        ? Future.failedFuture(new NotLoadedException())
+                        : lookup.awaitStart())
+                .compose(started -> lookUp(resolver.of(scope, direct), name, known))
                 .map(DnsAnswer::toJson);
     }
 

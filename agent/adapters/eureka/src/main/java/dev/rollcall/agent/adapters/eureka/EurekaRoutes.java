@@ -12,6 +12,9 @@ import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.RequestFailures;
 import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -41,6 +44,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Eureka's routes below {@code /eureka}. One object can serve the routers of several event loops; its limits apply to all together. */
 public final class EurekaRoutes {
@@ -99,6 +103,12 @@ public final class EurekaRoutes {
                 .help("Requests of Eureka's clients for all applications.");
         metrics.counter("rollcall_eureka_delta_reads_total", counts.deltas()::sum)
                 .help("Requests of Eureka's clients for recent changes.");
+    }
+
+    /** The {@link DirectRoute} of one application. */
+    public @Nullable Reply direct(RequestHead request) {
+        String name = request.segmentAfter(PREFIX + "/apps/");
+        return name == null || name.equals("delta") ? null : reads.directApplication(request, name);
     }
 
     public void mountOn(Router router) {

@@ -5,9 +5,12 @@ import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.Selection;
+import dev.rollcall.agent.transport.call.BasicCredentials;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.body.SharedLists;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.table.Lookup;
@@ -122,29 +125,48 @@ final class Reads {
     private record BodyKey(String service, Encoding encoding) {}
 
     void application(RoutingContext context, String name) {
-        withService(context, name, view -> {
-            BodyKey key = new BodyKey(view.name(), encodingOf(context));
-            Iterator<Buffer> known = SharedLists.OF_PROCESS.find(key, view);
-            if (known != null) {
-                return send(context, known);
+        application(RequestHead.of(context), scopeOf(context), Labels.of(name))
+                .compose(reply -> send(context, reply))
+                .onFailure(ApiRequest.of(context)::fail);
+    }
+
+    /** Like {@link #application}, for a direct route. A password needs a login. */
+    @Nullable
+    Reply directApplication(RequestHead request, String name) {
+        String service = Labels.of(name);
+        ReadScope scope =
+                table.holds(service) && BasicCredentials.of(request) == null ? gate.directScope(request) : null;
+        return scope == null ? null : application(request, scope, service).result();
+    }
+
+    private Future<Reply> application(RequestHead request, ReadScope scope, String service) {
+        return find(scope, service).compose(found -> {
+            ServiceView view = found.view();
+            BodyKey key = new BodyKey(view.name(), encodingOf(request));
+            Reply reply = SharedLists.OF_PROCESS.find(key, view);
+            if (reply == null) {
+                Application listed = Application.of(view);
+                if (listed.instances().isEmpty()) {
+                    return notFound();
+                }
+                reply = SharedLists.OF_PROCESS.get(
+                        key, view, () -> key.encoding().of(listed));
             }
-            Application found = Application.of(view);
-            return found.instances().isEmpty()
-                    ? notFound()
-                    : send(
-                            context,
-                            SharedLists.OF_PROCESS.get(
-                                    key, view, () -> key.encoding().of(found)));
+            ListResponses.markIncomplete(reply::with, found.incomplete());
+            return Future.succeededFuture(described(reply, key.encoding()));
         });
     }
 
     void instance(RoutingContext context, String name, String id) {
-        withService(
-                context,
-                name,
-                view -> sendInstance(
-                        context,
-                        List.of(Application.of(view).only(one -> one.id().equalsIgnoreCase(id)))));
+        find(scopeOf(context), Labels.of(name))
+                .compose(found -> {
+                    ListResponses.markIncomplete(context, found.incomplete());
+                    return sendInstance(
+                            context,
+                            List.of(Application.of(found.view())
+                                    .only(one -> one.id().equalsIgnoreCase(id))));
+                })
+                .onFailure(ApiRequest.of(context)::fail);
     }
 
     private Future<Void> sendInstance(RoutingContext context, List<Application> found) {
@@ -156,20 +178,15 @@ final class Reads {
                                 .of(found.get(0), found.get(0).instances().get(0)));
     }
 
-    private static Future<Void> notFound() {
+    private static <T> Future<T> notFound() {
         return Future.failedFuture(new RejectedException(404, "there is no such application or instance"));
     }
 
-    private void withService(RoutingContext context, String name, Function<ServiceView, Future<Void>> respond) {
-        String service = Labels.of(name);
-        scopeOf(context)
-                .read(service, () -> table.find(service))
-                .compose(found -> {
-                    DiscoveryErrors.requireListed(found, "");
-                    ListResponses.markIncomplete(context, found.incomplete());
-                    return respond.apply(found.view());
-                })
-                .onFailure(ApiRequest.of(context)::fail);
+    private Future<Lookup.Found> find(ReadScope scope, String service) {
+        return scope.read(service, () -> table.find(service)).map(found -> {
+            DiscoveryErrors.requireListed(found, "");
+            return found;
+        });
     }
 
     private void withMatches(
@@ -260,20 +277,29 @@ final class Reads {
     }
 
     private Future<Void> send(RoutingContext context, Iterator<Buffer> parts) {
-        context.response()
-                .putHeader(HttpHeaders.CONTENT_TYPE, encodingOf(context).contentType())
-                .putHeader(HttpHeaders.AGE, Long.toString(table.ageMs() / 1_000))
-                .putHeader(HttpHeaders.VARY, "Accept, Accept-Encoding")
-                .putHeader("X-Content-Type-Options", "nosniff");
-        return responses.send(context, parts)
+        return send(context, described(Reply.inParts(parts), encodingOf(context)));
+    }
+
+    private Reply described(Reply reply, Encoding encoding) {
+        return reply.with(HttpHeaders.CONTENT_TYPE, encoding.contentType())
+                .with(HttpHeaders.AGE, Long.toString(table.ageMs() / 1_000))
+                .with(HttpHeaders.VARY, "Accept, Accept-Encoding")
+                .with("X-Content-Type-Options", "nosniff");
+    }
+
+    private Future<Void> send(RoutingContext context, Reply reply) {
+        return responses.send(context, reply)
                 ? Future.succeededFuture()
                 : Future.failedFuture(new RejectedException(
                         503, "too many lists are being sent (limit " + MAX_LISTS + "): try again"));
     }
 
     private Encoding encodingOf(RoutingContext context) {
-        boolean json =
-                context.request().headers().getAll(HttpHeaders.ACCEPT).stream().anyMatch(type -> type.contains("json"));
+        return encodingOf(RequestHead.of(context));
+    }
+
+    private Encoding encodingOf(RequestHead request) {
+        boolean json = String.join(",", request.headers(HttpHeaders.ACCEPT)).contains("json");
         return new Encoding(!json, gate.isAuthenticationEnabled());
     }
 

@@ -1,11 +1,8 @@
 package dev.rollcall.agent.transport.http.request;
 
-import dev.rollcall.agent.transport.call.BasicCredentials;
-import dev.rollcall.agent.transport.call.Caller;
 import dev.rollcall.agent.transport.http.PartStream;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.server.ClientConnections;
-import dev.rollcall.agent.transport.tls.CertificateNames;
-import dev.rollcall.storage.api.UserNames;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpConnection;
@@ -16,9 +13,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,26 +55,13 @@ public final class ApiRequest {
         identified.onComplete(known -> context.next(), context::fail);
     }
 
-    /** Returns the caller that a login has attached, or else that of {@link Caller#ofDiscovery}. */
-    public Caller caller(Function<SSLSession, @Nullable String> nameOf) {
-        Caller loggedIn = attached(Caller.class);
-        return loggedIn != null ? loggedIn : Caller.ofDiscovery(context.request(), nameOf);
+    public RequestHead head() {
+        return RequestHead.of(context);
     }
 
-    /** See {@link BasicCredentials#of}. */
-    public @Nullable BasicCredentials basicCredentials() {
-        return BasicCredentials.of(context.request());
-    }
-
-    /** Whether the request comes from the loopback interface or a unix socket. */
+    /** See {@link RequestHead#isLocal}. */
     public boolean isLocal() {
-        return Caller.isLocal(context.request());
-    }
-
-    /** Whether the client has presented a certificate that this agent has verified. Only the store can verify a key. */
-    public boolean isCertified(Function<SSLSession, @Nullable String> nameOf) {
-        SSLSession session = context.request().sslSession();
-        return CertificateNames.isCertified(session) && !UserNames.isFingerprint(nameOf.apply(session));
+        return head().isLocal();
     }
 
     /** Returns the caller's IP address, unless it is local or the address that it has connected to. */
@@ -122,11 +104,6 @@ public final class ApiRequest {
     /** Breaks off a response that has begun. */
     public void reset() {
         var unused = context.response().reset();
-    }
-
-    /** See {@link ClientConnections#cacheResponse}. */
-    public void cacheResponse(BooleanSupplier valid) {
-        ClientConnections.cacheResponse(context.request(), valid);
     }
 
     /** Asks the client for a token. */

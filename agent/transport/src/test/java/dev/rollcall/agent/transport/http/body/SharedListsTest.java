@@ -1,6 +1,7 @@
 package dev.rollcall.agent.transport.http.body;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.client.fixture.RetainedHeap;
 import io.vertx.core.buffer.Buffer;
@@ -16,11 +17,12 @@ class SharedListsTest {
     /** Returns the length of a list with parts of this size. */
     private int length(String query, Object state, int partBytes, int parts) {
         Iterator<Buffer> list = lists.get(query, state, () -> {
-            encoded++;
-            return Stream.generate(() -> Buffer.buffer(new byte[partBytes]))
-                    .limit(parts)
-                    .iterator();
-        });
+                    encoded++;
+                    return Stream.generate(() -> Buffer.buffer(new byte[partBytes]))
+                            .limit(parts)
+                            .iterator();
+                })
+                .parts();
         int length = 0;
         while (list.hasNext()) {
             length += list.next().length();
@@ -60,6 +62,18 @@ class SharedListsTest {
         assertEquals(10, encoded);
         length("list 0", state, bytes, 1);
         assertEquals(11, encoded);
+    }
+
+    @Test
+    void keepsAListThatIsReadAgainWhileOthersPass() {
+        Object state = new Object();
+        for (int i = 0; i < 50; i++) {
+            length("used", state, 10, 1);
+            length("list " + i, state, SharedLists.MAX_LIST_BYTES / 2, 1);
+            assertTrue(lists.bytes() <= SharedLists.MAX_BYTES);
+        }
+        assertEquals(51, encoded);
+        assertEquals(49, lists.hits());
     }
 
     @Test

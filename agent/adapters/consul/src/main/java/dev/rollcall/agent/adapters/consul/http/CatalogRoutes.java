@@ -12,6 +12,8 @@ import dev.rollcall.agent.discovery.catalog.PagedList;
 import dev.rollcall.agent.discovery.catalog.Selection;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.agents.NodeList;
@@ -117,7 +119,7 @@ record CatalogRoutes(
     }
 
     private void sendMatching(RoutingContext context, CatalogView view) {
-        Predicate<ServiceEntry> nodeMeta = nodeMeta(context);
+        Predicate<ServiceEntry> nodeMeta = nodeMeta(RequestHead.of(context));
         Function<CatalogView, Future<List<Map.Entry<String, SortedSet<String>>>>> matching =
                 some -> queries.matching(context, CATALOG, some.entries(context).filter(nodeMeta))
                         .map(entries -> tags(entries.stream()).toList());
@@ -165,93 +167,127 @@ record CatalogRoutes(
                 .iterator();
     }
 
-    /** Instances of one service in any status. */
-    void service(RoutingContext context) {
-        Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
-        list(context, CATALOG, (view, entries) -> entries.get().filter(selected), SplitEntries::of);
-    }
-
-    /** Instances of one service with their health checks. */
-    void health(RoutingContext context) {
-        boolean onlyPassing = Parameters.flag(context, "passing");
-        Predicate<ServiceEntry> passing =
-                entry -> entry.isKept() || Check.worst(entry.allChecks()).equals(Check.PASSING);
-        Predicate<ServiceEntry> selected = tags(context).and(nodeMeta(context));
-        String filter = context.request().getParam("filter", "");
-        boolean namesAgent = filter.toLowerCase(Locale.ROOT).contains("serf");
-        list(
-                context,
-                namesAgent ? HEALTH_OF_AGENT : HEALTH,
-                (view, entries) -> entries.get().filter(onlyPassing ? selected.and(passing) : selected),
-                (view, found) -> SplitEntries.of(view, found).filter(entry -> !onlyPassing || !entry.withheld()));
-    }
-
-    void checksOfService(RoutingContext context) {
-        Predicate<ServiceEntry> selected = nodeMeta(context);
-        Function<ServiceEntry, Stream<Check>> checks = entry -> Stream.concat(
-                entry.checks().stream(), entry.withheld() ? Stream.of(Check.ofWithheld(entry)) : Stream.empty());
-        list(
-                context,
-                NodeRoutes.CHECKS,
-                (view, all) -> SplitEntries.of(view, all).filter(selected).flatMap(checks),
-                (view, all) -> all.get());
-    }
-
-    /** @param split applies the split to the content that has passed the filter */
-    private <T> void list(
-            RoutingContext context,
+    /**
+     * What a route shows of one service.
+     *
+     * @param split applies the split to the content that has passed the filter
+     */
+    record Listing<T>(
             Elements<T> elements,
             BiFunction<ServiceView, Supplier<Stream<ServiceEntry>>, Stream<T>> content,
             BiFunction<ServiceView, Supplier<Stream<T>>, Stream<T>> split) {
+        /** Whether the checks of external services have their definitions. */
+        boolean hasChecks() {
+            return !elements.schema().equals(Schema.CATALOG);
+        }
+    }
+
+    /** Instances of one service in any status. */
+    static Listing<?> service(RequestHead request) {
+        return new Listing<>(CATALOG, (view, entries) -> entries.get().filter(selected(request)), SplitEntries::of);
+    }
+
+    /** Instances of one service with their health checks. */
+    static Listing<?> health(RequestHead request) {
+        boolean onlyPassing = Parameters.flag(request, "passing");
+        Predicate<ServiceEntry> passing = entry ->
+                !onlyPassing || entry.isKept() || Check.worst(entry.allChecks()).equals(Check.PASSING);
+        boolean namesAgent =
+                request.param("filter", "").toLowerCase(Locale.ROOT).contains("serf");
+        return new Listing<ServiceEntry>(
+                namesAgent ? HEALTH_OF_AGENT : HEALTH,
+                (view, entries) -> entries.get().filter(selected(request).and(passing)),
+                (view, found) -> SplitEntries.of(view, found).filter(entry -> !onlyPassing || !entry.withheld()));
+    }
+
+    static Listing<?> checksOfService(RequestHead request) {
+        Function<ServiceEntry, Stream<Check>> checks = entry -> Stream.concat(
+                entry.checks().stream(), entry.withheld() ? Stream.of(Check.ofWithheld(entry)) : Stream.empty());
+        return new Listing<Check>(
+                NodeRoutes.CHECKS,
+                (view, all) ->
+                        SplitEntries.of(view, all).filter(nodeMeta(request)).flatMap(checks),
+                (view, all) -> all.get());
+    }
+
+    <T> void list(RoutingContext context, Listing<T> listing) {
+        RequestHead request = RequestHead.of(context);
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         if (isOfServers(context)) {
             Predicate<ServiceInstance> named = instance -> instance.service().equals(Nodes.SERVICE);
             TableQueries.read(
                     context,
-                    ReadScope.of(ApiRequest.of(context)).require(Nodes.SERVICE).map(true),
+                    scope.require(Nodes.SERVICE).map(true),
                     permitted -> byNode.listAll(
                             context,
-                            elements,
-                            (view, read) -> content.apply(
+                            listing.elements,
+                            (view, read) -> listing.content.apply(
                                     ServiceView.of(Nodes.SERVICE, 0, List.of()), () -> view.entries(named))));
             return;
         }
-        TableQueries.checkFilter(context, elements);
-        Topic<Lookup.Found> topic = Topic.service(context, queries.lookup(), Labels.of(context.pathParam("name")));
+        TableQueries.checkFilter(context, listing.elements);
+        Topic<Lookup.Found> topic = Topic.service(scope, queries.lookup(), Labels.of(context.pathParam("name")));
         queries.await(context, topic, found -> {
-            ServiceView view = mayFailOver(context) ? found.view().routed(subsetOf(context)) : found.view();
-            byNode.definitions().read(context, elements.equals(CATALOG) ? List.of() : List.of(view), read -> {
-                Supplier<Stream<T>> entries =
-                        () -> content.apply(view, () -> nearFirst(context, view).map(entry -> entry.with(read)));
-                if (!CheckDefinitions.areIn(view)) {
-                    queries.allowCaching(context, found);
-                }
-                queries.list(context, read.isEmpty() ? view : read, elements, entries, some -> split.apply(view, some));
-            });
+            ServiceView view = routed(request, found.view());
+            byNode.definitions()
+                    .read(
+                            context,
+                            listing.hasChecks() ? List.of(view) : List.of(),
+                            read -> queries.list(
+                                    context,
+                                    read.isEmpty() ? view : read,
+                                    listing.elements,
+                                    () -> content(request, listing, view, read),
+                                    some -> listing.split.apply(view, some)));
         });
     }
 
-    private static boolean mayFailOver(RoutingContext context) {
-        return CommonParameters.site(context).isEmpty()
-                && !context.request().params().contains("node-meta")
-                && !Target.selectsSubset(context.request().getParam("filter", ""));
+    /** Like {@link #list}, for a direct route. The servers and the definitions of checks have to be read from the store. */
+    <T> @Nullable Reply direct(RequestHead request, ReadScope scope, String name, Listing<T> listing) {
+        if (name.equalsIgnoreCase(Nodes.SERVICE)) {
+            return null;
+        }
+        return queries.direct(request, scope, Labels.of(name), found -> {
+            ServiceView view = routed(request, found.view());
+            return listing.hasChecks() && CheckDefinitions.areIn(view)
+                    ? null
+                    : queries.shared(
+                            request,
+                            view,
+                            listing.elements,
+                            () -> listing.split.apply(view, () -> content(request, listing, view, Map.of())));
+        });
+    }
+
+    private <T> Stream<T> content(
+            RequestHead request, Listing<T> listing, ServiceView view, Map<String, String> definitions) {
+        return listing.content.apply(view, () -> nearFirst(request, view).map(entry -> entry.with(definitions)));
+    }
+
+    private static ServiceView routed(RequestHead request, ServiceView view) {
+        boolean failsOver = !view.failover().isEmpty()
+                && CommonParameters.site(request).isEmpty()
+                && !request.params().contains("node-meta")
+                && !Target.selectsSubset(request.param("filter", ""));
+        return failsOver ? view.routed(subsetOf(request)) : view;
     }
 
     /** Traefik asks for each service with the tag that exposes it, such as {@code traefik.enable=true}. That names no subset. */
-    private static List<String> subsetOf(RoutingContext context) {
-        return tagsOf(context).stream()
+    private static List<String> subsetOf(RequestHead request) {
+        return tagsOf(request).stream()
                 .filter(tag -> !tag.endsWith(".enable=true"))
                 .toList();
     }
 
-    private static List<String> tagsOf(RoutingContext context) {
-        return context.request().params().getAll("tag").stream()
+    private static List<String> tagsOf(RequestHead request) {
+        return request.params().getAll("tag").stream()
                 .filter(tag -> !tag.isEmpty())
                 .toList();
     }
 
     /** There are no network coordinates, so {@code near} only moves the instances of its node to the front. */
-    private Stream<ServiceEntry> nearFirst(RoutingContext context, ServiceView view) {
-        String near = context.request().getParam("near", "");
+    private Stream<ServiceEntry> nearFirst(RequestHead request, ServiceView view) {
+        String near = request.param("near", "");
         String node = near.equals("_agent") ? agent.name() : near;
         return view.instances().stream()
                 .sorted(Comparator.comparing(
@@ -261,14 +297,14 @@ record CatalogRoutes(
                 .map(ServiceEntry.in(view, agent.datacenter(), view.index()));
     }
 
-    /** Selects instances that have all tags of the request, in any case. */
-    private static Predicate<ServiceEntry> tags(RoutingContext context) {
-        List<String> tags = tagsOf(context);
-        return entry -> tags.stream().allMatch(entry.instance()::hasTag);
+    /** Selects instances that have all tags of the request, in any case, and whose node has its metadata. */
+    private static Predicate<ServiceEntry> selected(RequestHead request) {
+        List<String> tags = tagsOf(request);
+        return nodeMeta(request).and(entry -> tags.stream().allMatch(entry.instance()::hasTag));
     }
 
-    private static Predicate<ServiceEntry> nodeMeta(RoutingContext context) {
-        Predicate<Node> selected = Node.withMeta(context);
+    private static Predicate<ServiceEntry> nodeMeta(RequestHead request) {
+        Predicate<Node> selected = Node.withMeta(request);
         return entry -> selected.test(entry.node());
     }
 }

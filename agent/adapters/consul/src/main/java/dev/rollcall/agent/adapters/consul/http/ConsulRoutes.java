@@ -8,6 +8,7 @@ import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
 import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
 import dev.rollcall.agent.adapters.consul.http.request.ProcessRoutes;
 import dev.rollcall.agent.discovery.access.Gate;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.registration.ExternalRegistrar;
 import dev.rollcall.agent.discovery.registration.Registrar;
@@ -17,6 +18,9 @@ import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.core.agents.NodeList;
 import dev.rollcall.registry.core.register.LocalInstances;
@@ -33,7 +37,10 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Routes of Consul's HTTP API for service discovery, so that clients of Consul work without changes. One object can serve
@@ -57,6 +64,11 @@ public final class ConsulRoutes {
             catalog/connect catalog/gateway-services
             health/connect health/ingress""";
 
+    private static final List<OfService> OF_SERVICE = List.of(
+            new OfService("/v1/health/service/", CatalogRoutes::health),
+            new OfService("/v1/catalog/service/", CatalogRoutes::service),
+            new OfService("/v1/health/checks/", CatalogRoutes::checksOfService));
+
     private final BodyReader bodies =
             new BodyReader(new BodyMemory(HeapShares.ofThisProcess().consulRequestBytes()), MAX_BODY_BYTES);
     private final ListResponses lists = new ListResponses(MAX_LISTS);
@@ -68,6 +80,9 @@ public final class ConsulRoutes {
     private final ServiceRoutes services;
     private final RegistrationRoutes registration;
     private final ExternalRoutes external;
+
+    /** A route whose path ends with the name of a service. */
+    private record OfService(String prefix, Function<RequestHead, CatalogRoutes.Listing<?>> listing) {}
 
     /** The parts of the registry that these routes use. */
     public record Views(Lookup lookup, Sites sites, ClientUses uses, LocalInstances instances, LocalNode node) {}
@@ -98,13 +113,21 @@ public final class ConsulRoutes {
         return lists.open();
     }
 
-    /** Mounts the route of most requests. */
-    public void mountLookup(Router router) {
-        get(router, "/v1/health/service/:name", sites.ofOne(CatalogRoutes::health));
+    /** The {@link DirectRoute} of the lookups of one service. */
+    public @Nullable Reply direct(RequestHead request) {
+        for (OfService route : OF_SERVICE) {
+            String name = request.segmentAfter(route.prefix);
+            ReadScope scope = name == null ? null : gate.directScope(request);
+            if (name != null && scope != null) {
+                CommonParameters.checkRead(request);
+                return sites.direct(request, scope, name, route.listing.apply(request));
+            }
+        }
+        return null;
     }
 
-    /** Mounts the other routes. */
     public void mountOn(Router router) {
+        OF_SERVICE.forEach(route -> get(router, route.prefix + ":name", sites.ofOne(route.listing)));
         open(router, "/v1/status/leader", cluster::leader);
         open(router, "/v1/status/peers", cluster::peers);
         open(router, "/v1/agent/self", cluster::self);
@@ -113,11 +136,9 @@ public final class ConsulRoutes {
         get(router, "/v1/agent/members", sites.ofAgents(cluster::members));
         open(router, "/v1/catalog/datacenters", catalog::datacenters);
         get(router, "/v1/catalog/services", sites.ofWatched(CatalogRoutes::services));
-        get(router, "/v1/catalog/service/:name", sites.ofOne(CatalogRoutes::service));
         get(router, "/v1/catalog/nodes", sites.ofNodes(NodeRoutes::nodes));
         get(router, "/v1/catalog/node/:name", sites.ofNodes(NodeRoutes::node));
         get(router, "/v1/catalog/node-services/:name", sites.ofNodes(NodeRoutes::nodeServices));
-        get(router, "/v1/health/checks/:name", sites.ofOne(CatalogRoutes::checksOfService));
         get(router, "/v1/health/node/:name", sites.ofNodes(NodeRoutes::checksOfNode));
         get(
                 router,

@@ -1,9 +1,13 @@
 package dev.rollcall.agent.adapters.consul.http;
 
+import dev.rollcall.agent.adapters.consul.http.CatalogRoutes.Listing;
 import dev.rollcall.agent.adapters.consul.http.query.TableQueries;
 import dev.rollcall.agent.adapters.consul.http.request.BlockingParameters;
 import dev.rollcall.agent.adapters.consul.http.request.CommonParameters;
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.agent.transport.http.request.Forwarding;
 import dev.rollcall.registry.core.table.ClientUses;
@@ -16,6 +20,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Passes a query to the routes of the site that its parameter {@code dc} names. Thread-safe. */
 final class Datacenters {
@@ -90,7 +96,9 @@ final class Datacenters {
     }
 
     /** Returns the handler of a query of one service. The service {@code consul} needs the list of all nodes. */
-    Handler<RoutingContext> ofOne(BiConsumer<CatalogRoutes, RoutingContext> handler) {
+    Handler<RoutingContext> ofOne(Function<RequestHead, Listing<?>> listing) {
+        BiConsumer<CatalogRoutes, RoutingContext> handler =
+                (routes, context) -> routes.list(context, listing.apply(RequestHead.of(context)));
         return context -> {
             if (CatalogRoutes.isOfServers(context)) {
                 ofAll(handler).handle(context);
@@ -98,6 +106,14 @@ final class Datacenters {
                 route(context, false, routes -> handler.accept(routes, context));
             }
         };
+    }
+
+    /** Like {@link #ofOne}, for a direct route. It serves this site alone. */
+    @Nullable
+    Reply direct(RequestHead request, ReadScope scope, String name, Listing<?> listing) {
+        String site = CommonParameters.site(request);
+        boolean own = (site.isEmpty() || linked.directory().isOwn(site)) && !request.hasHeader(Forwarding.OWN_SITE);
+        return own ? local.direct(request, scope, name, listing) : null;
     }
 
     private void route(RoutingContext context, boolean listsAll, Consumer<CatalogRoutes> handler) {

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.adapters.consul.http;
 
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.registry.core.agents.Nodes;
 import dev.rollcall.registry.core.agents.Nodes.Agent;
 import dev.rollcall.registry.model.InstanceDetails;
@@ -8,7 +9,6 @@ import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.process.Version;
 import io.netty.util.NetUtil;
 import io.vertx.core.json.JsonObject;
-import io.vertx.ext.web.RoutingContext;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,8 +109,8 @@ record Node(String name, String address, String datacenter, long index, NodeStat
     }
 
     /** Selects the nodes with all pairs {@code key:value} of the parameter {@code node-meta}. */
-    static Predicate<Node> withMeta(RoutingContext context) {
-        List<String[]> pairs = context.request().params().getAll("node-meta").stream()
+    static Predicate<Node> withMeta(RequestHead request) {
+        List<String[]> pairs = request.params().getAll("node-meta").stream()
                 .map(pair -> pair.split(":", 2))
                 .toList();
         return node -> pairs.stream()

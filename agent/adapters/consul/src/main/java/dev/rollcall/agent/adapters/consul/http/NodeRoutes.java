@@ -9,6 +9,7 @@ import dev.rollcall.agent.discovery.catalog.PagedList;
 import dev.rollcall.agent.transport.http.Bodies;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -42,7 +43,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
     private static final int NODE_BYTES = 200;
 
     void nodes(RoutingContext context) {
-        Predicate<Node> selected = Node.withMeta(context);
+        Predicate<Node> selected = Node.withMeta(RequestHead.of(context));
         Function<Collection<Node>, Stream<Node>> shown = all -> all.stream().filter(selected);
         TableQueries.checkFilter(context, NODES);
         queries.await(context, views.topic(context), view -> {
@@ -128,7 +129,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
     }
 
     <T> void send(RoutingContext context, Elements<T> elements, Stream<T> all) {
-        queries.sendMatching(context, elements, TableQueries.format(context, elements), all);
+        queries.sendMatching(context, elements, TableQueries.format(RequestHead.of(context), elements), all);
     }
 
     /** Responds with a JSON array about all services, from pages of the store if this agent does not hold them. */
@@ -147,7 +148,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
             } else {
                 Function<List<ServiceView>, Future<List<T>>> ofPage =
                         page -> queries.matching(context, elements, content.apply(pages.apply(page), Map.of()));
-                queries.send(context, new PagedList<>(TableQueries.format(context, elements), ofPage));
+                queries.send(context, new PagedList<>(TableQueries.format(RequestHead.of(context), elements), ofPage));
             }
         });
     }
@@ -199,7 +200,7 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         if (!List.of("any", Check.PASSING, Check.WARNING, Check.CRITICAL).contains(state)) {
             throw new RejectedException(400, "Invalid check state: use any, passing, warning or critical");
         }
-        Predicate<Node> selected = Node.withMeta(context);
+        Predicate<Node> selected = Node.withMeta(RequestHead.of(context));
         listAll(context, CHECKS, (view, read) -> {
             Stream<Check> ofNodes = view.newNodes().filter(selected).flatMap(node -> node.checks().stream());
             Predicate<ServiceEntry> onSelected = entry -> selected.test(entry.node());

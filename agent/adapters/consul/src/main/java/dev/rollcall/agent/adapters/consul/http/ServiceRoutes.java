@@ -10,6 +10,7 @@ import dev.rollcall.agent.discovery.access.LocalViews;
 import dev.rollcall.agent.transport.http.Bodies;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.core.agents.Nodes;
@@ -108,7 +109,10 @@ record ServiceRoutes(LocalInstances instances, LocalNode node, TableQueries quer
                 }
             });
             ListResponses.Format<String> format = new ListResponses.Format<>(
-                    "{", "}", key -> ConsulResponse.pieces(context, Json.encode(key) + ":", json.apply(byId.get(key))));
+                    "{",
+                    "}",
+                    key -> ConsulResponse.pieces(
+                            RequestHead.of(context), Json.encode(key) + ":", json.apply(byId.get(key))));
             queries.send(context, format, byId.keySet().stream());
         });
     }
@@ -200,8 +204,8 @@ record ServiceRoutes(LocalInstances instances, LocalNode node, TableQueries quer
                     .putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8")
                     .end(Bodies.of(context, status));
         } else {
-            ListResponses.Format<Local> format =
-                    new ListResponses.Format<>(begin, end, one -> ConsulResponse.pieces(context, "", health(one)));
+            ListResponses.Format<Local> format = new ListResponses.Format<>(
+                    begin, end, one -> ConsulResponse.pieces(RequestHead.of(context), "", health(one)));
             queries.send(context, format, found.stream());
         }
     }

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
+import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
@@ -8,6 +9,7 @@ import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -17,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class DnsResolver {
     private static final int STALE_TTL_SECONDS = 5;
     private static final int ROTATION_SLOTS = 1_024;
+    /** The answer for a larger service may be too long for a direct route, and would be computed twice. */
+    private static final int MAX_DIRECT_ENDPOINTS = 32;
 
     private final DnsZone zone;
     private final Lookup lookup;
@@ -30,6 +34,9 @@ public final class DnsResolver {
 
     private final BiFunction<String, String, Future<Lookup.Found>> services;
 
+    /** Null if this resolver is restricted. */
+    private final @Nullable DnsResolver inMemory;
+
     public DnsResolver(DnsZone zone, Lookup lookup, NameCatalog catalog, int ttlSeconds) {
         this.zone = zone;
         this.lookup = lookup;
@@ -37,24 +44,58 @@ public final class DnsResolver {
         this.ttlSeconds = ttlSeconds;
         this.rotations = new AtomicIntegerArray(ROTATION_SLOTS);
         this.services = (site, name) -> lookup.site(site).find(name);
+        // A question that is asked of both must advance no rotation twice.
+        this.inMemory = new DnsResolver(this, new AtomicIntegerArray(ROTATION_SLOTS), new NoNames(), this::findSmall);
     }
 
-    private DnsResolver(DnsResolver all, Function<String, Future<Boolean>> readable) {
+    private Future<Lookup.Found> findSmall(String site, String name) {
+        Lookup.Found found =
+                lookup.site(site).holds(name) ? lookup.site(site).find(name).result() : null;
+        return found != null && found.view().routed().endpoints().size() <= MAX_DIRECT_ENDPOINTS
+                ? Future.succeededFuture(found)
+                : NoNames.never();
+    }
+
+    private DnsResolver(
+            DnsResolver all,
+            AtomicIntegerArray rotations,
+            NameCatalog catalog,
+            BiFunction<String, String, Future<Lookup.Found>> services) {
         this.zone = all.zone;
         this.lookup = all.lookup;
         this.ttlSeconds = all.ttlSeconds;
-        this.rotations = all.rotations;
-        this.catalog = new ReadableNames(all.catalog, readable);
-        this.services = (site, name) -> readable.apply(name)
-                .compose(shown -> shown
-                        ? all.services.apply(site, name)
-                        : Future.succeededFuture(new Lookup.Found(
-                                ServiceView.of(name, 0, List.of()), new Lookup.Version(0, 0, 0), false)));
+        this.rotations = rotations;
+        this.catalog = catalog;
+        this.services = services;
+        this.inMemory = null;
     }
 
     /** Returns a resolver in which the services that a test refuses do not exist. Where the test fails, the answer is SERVFAIL. */
     public DnsResolver restrictedTo(Function<String, Future<Boolean>> readable) {
-        return new DnsResolver(this, readable);
+        return new DnsResolver(
+                this,
+                rotations,
+                new ReadableNames(catalog, readable),
+                (site, name) -> readable.apply(name)
+                        .compose(shown -> shown
+                                ? services.apply(site, name)
+                                : Future.succeededFuture(new Lookup.Found(
+                                        ServiceView.of(name, 0, List.of()), new Lookup.Version(0, 0, 0), false))));
+    }
+
+    /**
+     * Returns the resolver for a request over HTTP.
+     *
+     * @param direct whether it loads nothing, so that an answer never completes unless its services are small and in memory
+     */
+    public DnsResolver of(ReadScope scope, boolean direct) {
+        DnsResolver all = direct ? Objects.requireNonNull(inMemory, "restricted already") : this;
+        return scope.isOpen() ? all : all.restrictedTo(scope::allows);
+    }
+
+    /** Whether the table has its first list. */
+    public boolean isLoaded() {
+        return lookup.version() != null;
     }
 
     /** Resolves a name that may be abbreviated: {@code orders} means {@code orders.service.rollcall.}. Never fails. */

@@ -7,17 +7,14 @@ import dev.rollcall.agent.transport.http.CrossOriginFilter;
 import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.RequestFailures;
-import dev.rollcall.agent.transport.http.RouteList;
 import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /**
  * Mounts the routes of our own API. Each handler runs only when the caller is identified, and the request has nothing that the
@@ -56,7 +53,7 @@ public record ApiRoutes(Router router, Gate gate, Handler<RoutingContext> failur
     }
 
     public void read(String path, Parameters parameters, Handler<RoutingContext> handler) {
-        Parameters taken = withToken(parameters).refusing(SELECTORS);
+        Parameters taken = ofRead(parameters);
         router.get(path)
                 .method(HttpMethod.HEAD)
                 .failureHandler(failure)
@@ -67,42 +64,9 @@ public record ApiRoutes(Router router, Gate gate, Handler<RoutingContext> failur
                 });
     }
 
-    /**
-     * Like {@link #read}, for a frequent request whose path ends with its only parameter. The router would match that with a regular
-     * expression, which costs as much as a lookup.
-     */
-    public void lookup(String path, Parameters parameters, Handler<RoutingContext> handler) {
-        Parameters taken = withToken(parameters).refusing(SELECTORS);
-        String prefix = path.substring(0, path.indexOf(':'));
-        String parameter = path.substring(prefix.length() + 1);
-        UnaryOperator<Handler<RoutingContext>> ifMatches = step -> context -> {
-            if (endOfName(context, prefix) > 0) {
-                step.handle(context);
-            } else {
-                context.next();
-            }
-        };
-        router.route()
-                .putMetadata(RouteList.LISTED_AS, List.of("GET " + path, "HEAD " + path))
-                .failureHandler(ifMatches.apply(failure))
-                .handler(ifMatches.apply(ApiRequest.handler(gate::identifyLookup)))
-                .handler(ifMatches.apply(context -> {
-                    String name = context.normalizedPath().substring(prefix.length(), endOfName(context, prefix));
-                    context.pathParams().put(parameter, QueryStringDecoder.decodeComponent(name.replace("+", "%2B")));
-                    taken.checkRead(context);
-                    handler.handle(context);
-                }));
-    }
-
-    /** Returns where the segment after the prefix ends; 0 unless the request reads, and that segment is the last one. */
-    private static int endOfName(RoutingContext context, String prefix) {
-        HttpMethod method = context.request().method();
-        String path = context.normalizedPath();
-        int end = path.length() - (path.endsWith("/") ? 1 : 0);
-        if (end <= prefix.length() || !path.startsWith(prefix) || path.lastIndexOf('/', end - 1) >= prefix.length()) {
-            return 0;
-        }
-        return method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD) ? end : 0;
+    /** Returns all parameters that a read with these of its own takes or refuses. */
+    static Parameters ofRead(Parameters own) {
+        return withToken(own).refusing(SELECTORS);
     }
 
     /** Mounts a change that takes no body. */

@@ -3,7 +3,6 @@ package dev.rollcall.agent.adapters.http.discovery;
 import dev.rollcall.agent.adapters.http.discovery.EventEncoder.Quality;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.discovery.catalog.CachedLookups;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.InstanceSearch;
@@ -20,7 +19,9 @@ import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.agent.transport.http.body.RejectedException;
-import dev.rollcall.agent.transport.http.body.SharedLists;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.agent.transport.http.request.VoterClient;
 import dev.rollcall.client.syntax.Labels;
@@ -34,7 +35,6 @@ import dev.rollcall.registry.core.table.Suspects;
 import dev.rollcall.registry.core.table.TableStatus;
 import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.model.ServiceInstance;
-import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -55,6 +55,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Routes of the discovery API: {@code /v1/services} and {@code /v1/services/{name}} (JSON or event stream), {@code
@@ -73,7 +74,8 @@ public final class DiscoveryRoutes {
 
     private static final long HEARTBEAT_MS = 15_000;
 
-    private static final String SERVICE = "/v1/services/:name";
+    private static final String SERVICE = "/v1/services/";
+    private static final String RESOLVE = "/resolve";
 
     // Encoded once, because each lookup sends them.
     private static final CharSequence AGE = HttpHeaders.createOptimized("Age");
@@ -82,6 +84,9 @@ public final class DiscoveryRoutes {
 
     private static final Parameters TARGET = Parameters.of("filter").andRepeatable(Target.PARAMETERS);
     private static final Parameters LOOKUP = TARGET.and("all", "standby");
+    private static final Parameters NAME = Parameters.of("name", "type");
+    private static final Parameters DIRECT_LOOKUP = ApiRoutes.ofRead(LOOKUP);
+    private static final Parameters DIRECT_NAME = ApiRoutes.ofRead(NAME);
     private static final Parameters LIST = TARGET.andRepeatable(List.of(TextSearch.PARAMETER));
     private static final Parameters SEARCH = Parameters.of(Arrays.stream(InstanceSearch.By.values())
             .map(InstanceSearch.By::parameter)
@@ -93,6 +98,7 @@ public final class DiscoveryRoutes {
     private static final String SOURCE = "source";
 
     private final Lookup lookup;
+    private final ServiceLookup service;
     private final Suspects suspects;
     private final Catalog catalog;
     private final Names names;
@@ -111,7 +117,8 @@ public final class DiscoveryRoutes {
 
     /** Answers {@code /resolve}. */
     public interface Names {
-        Future<JsonObject> resolve(String name, String type, ReadScope scope);
+        /** @param direct whether a {@link DirectRoute} asks, so that the result never completes unless its lists are in memory */
+        Future<JsonObject> resolve(String name, String type, ReadScope scope, boolean direct);
     }
 
     /** @param heartbeatMs interval between heartbeats on an event stream */
@@ -136,6 +143,7 @@ public final class DiscoveryRoutes {
             Views views, Registrar registrar, Catalog catalog, Names names, AgentView agent, Limits limits, Gate gate) {
         this.gate = gate;
         this.lookup = views.lookup();
+        this.service = new ServiceLookup(lookup, catalog, gate);
         this.suspects = views.suspects();
         this.catalog = catalog;
         this.names = names;
@@ -180,21 +188,35 @@ public final class DiscoveryRoutes {
         return lists.open();
     }
 
-    /** Mounts the route of most requests. */
-    public void mountLookup(Router router) {
-        new ApiRoutes(router, gate).lookup(SERVICE, LOOKUP, this::service);
+    /** The {@link DirectRoute} of {@code /v1/services/{name}} and {@code /resolve}. */
+    public @Nullable Reply direct(RequestHead head) {
+        String name = head.segmentAfter(SERVICE);
+        ReadScope scope = name != null || head.path().equals(RESOLVE) ? gate.directScope(head) : null;
+        if (scope == null) {
+            return null;
+        }
+        if (name == null) {
+            DIRECT_NAME.checkRead(head.params());
+            return resolve(head, scope, true).result();
+        }
+        DIRECT_LOOKUP.checkRead(head.params());
+        LookupRequest request = LookupRequest.of(head, checked(name));
+        return acceptsStream(head) || !service.isInMemory(request)
+                ? null
+                : service.targets(request, scope)
+                        .compose(targets -> service.reply(request, targets))
+                        .result();
     }
 
-    /** Mounts the other routes, after {@link #mountLookup}. */
     public void mountOn(Router router) {
         ApiRoutes api = new ApiRoutes(router, gate);
+        api.readOnly(SERVICE + ":name", LOOKUP, this::service);
         api.readOnly("/v1/services", LIST.and("rules"), ofAll(this::services));
-        api.refuseOthers(SERVICE, "GET, HEAD");
         api.readOnly("/v1/instances", LIST, ofAll(this::instances));
         api.readOnly(VoterClient.SEARCH_PATH, SEARCH, this::search);
         api.readOnly("/v1/prometheus/targets", LIST, ofAll(this::prometheusTargets));
         api.readOnly("/v1/agent", Parameters.NONE, agent::show);
-        api.readOnly("/resolve", Parameters.of("name", "type"), this::resolve);
+        api.readOnly(RESOLVE, NAME, this::resolve);
         new ConnectionRoute(agent.registrar(), gate, streams, limits).mountOn(router);
         api.changeWithBody(HttpMethod.POST, "/v1/agent/drain", Parameters.of("wait"), withBody(agent::drain));
         ApiRoutes.ofInstances(router, gate)
@@ -217,7 +239,7 @@ public final class DiscoveryRoutes {
             filter(context);
             Target conditions = conditionsOf(context);
             String site = conditions.site();
-            requireSite(site);
+            service.requireSite(site);
             if (isStream(context)
                     && (!conditions.isWhole() || lookup.directory().links().containsKey(site))) {
                 throw new RejectedException(
@@ -231,14 +253,6 @@ public final class DiscoveryRoutes {
                     })
                     .onFailure(context::fail);
         };
-    }
-
-    /** A cluster without a name has no sites, so the parameter itself is wrong. */
-    private void requireSite(String site) {
-        SiteDirectory sites = lookup.directory();
-        if (!site.isEmpty() && !sites.knows(site) && lookup.version() != null) {
-            throw new RejectedException(sites.shown().isEmpty() ? 400 : 404, sites.unknown(site));
-        }
     }
 
     private void services(RoutingContext context) {
@@ -337,18 +351,11 @@ public final class DiscoveryRoutes {
     }
 
     private void send(RoutingContext context, ListResponses responses, Iterator<Buffer> parts, boolean incomplete) {
-        send(context, responses, parts, incomplete, ageSeconds(context.get(SOURCE, lookup)));
+        send(context, responses, described(Reply.inParts(parts), context.get(SOURCE, lookup), incomplete));
     }
 
-    private static void send(
-            RoutingContext context,
-            ListResponses responses,
-            Iterator<Buffer> parts,
-            boolean incomplete,
-            long ageSeconds) {
-        head(context, ageSeconds);
-        ListResponses.markIncomplete(context, incomplete);
-        if (!responses.send(context, parts)) {
+    private static void send(RoutingContext context, ListResponses responses, Reply reply) {
+        if (!responses.send(context, reply)) {
             Problem.send(context, 503, "too many concurrent instance lists (limit " + responses.max() + "): try again");
         }
     }
@@ -429,7 +436,10 @@ public final class DiscoveryRoutes {
     }
 
     static String nameOf(RoutingContext context) {
-        String name = context.pathParam("name");
+        return checked(context.pathParam("name"));
+    }
+
+    private static String checked(String name) {
         if (name.length() > Labels.MAX_NAME_LENGTH) {
             throw new RejectedException(400, "a service name has at most " + Labels.MAX_NAME_LENGTH + " characters");
         }
@@ -437,21 +447,15 @@ public final class DiscoveryRoutes {
     }
 
     private void service(RoutingContext context) {
-        LookupRequest request = LookupRequest.of(context);
-        List<Target> candidates = request.candidates();
-        requireSite(request.site());
+        LookupRequest request = LookupRequest.of(RequestHead.of(context), nameOf(context));
         requireCatalog(context, request.filter());
-        if (request.site().isEmpty() && Target.selectsSubset(request.filter())) {
-            candidates = candidates.stream()
-                    .map(one -> one.site().isEmpty() ? one.at(lookup.directory().own()) : one)
-                    .toList();
-        }
-        ReadScope.of(ApiRequest.of(context))
-                .readable(candidates)
-                .map(readable ->
-                        gate.isAuthenticationEnabled() ? Targets.ownersFirst(readable, lookup.directory()) : readable)
-                .compose(readable ->
-                        isStream(context) ? follow(context, readable, request) : lookUp(context, readable, request))
+        service.targets(request, ReadScope.of(ApiRequest.of(context)))
+                .compose(targets -> isStream(context)
+                        ? follow(context, targets, request)
+                        : service.reply(request, targets).map(reply -> {
+                            send(context, lookups, reply);
+                            return null;
+                        }))
                 .onFailure(context::fail);
     }
 
@@ -461,7 +465,7 @@ public final class DiscoveryRoutes {
         Supplier<Quality> quality = () -> {
             Targets.Resolved found = Targets.find(candidates, lookup::inspect).result();
             boolean incomplete = found != null && found.whole().incomplete();
-            return Quality.of(lookup, found == null ? lookup : sourceOf(found), incomplete);
+            return Quality.of(lookup, found == null ? lookup : service.sourceOf(found), incomplete);
         };
         boolean namesSite = candidates.stream().anyMatch(one -> !one.site().isEmpty());
         var encoder = serviceEvents.computeIfAbsent(new EventForm(all, request.standby(), namesSite), this::newEncoder);
@@ -483,84 +487,14 @@ public final class DiscoveryRoutes {
         return Future.succeededFuture();
     }
 
-    private Lookup sourceOf(Targets.Resolved found) {
-        String site = found.target().site();
-        return site.isEmpty() ? lookup.oldestOf(found.whole().view()) : lookup.site(site);
-    }
-
-    private Future<Void> lookUp(RoutingContext context, List<Target> candidates, LookupRequest request) {
-        boolean all = request.all();
-        return Targets.find(candidates, all ? lookup::inspect : lookup::find).compose(resolved -> {
-            Lookup.Found whole = resolved.whole();
-            DiscoveryErrors.requireListed(whole, resolved.target().site());
-            if (request.filter().isBlank()) {
-                long ageSeconds = ageSeconds(sourceOf(resolved));
-                allowCaching(context, request, resolved, ageSeconds);
-                send(context, lookups, shared(resolved, request), whole.incomplete(), ageSeconds);
-                return Future.succeededFuture();
-            }
-            if (request.standby()) {
-                throw new RejectedException(400, "a filter cannot select a standby: use the parameters tag and port");
-            }
-            return catalog.query(resolved.view(), request.filter())
-                    .map(view -> encode(resolved, view, request))
-                    .onSuccess(list -> send(context, lookups, list, whole.incomplete(), ageSeconds(sourceOf(resolved))))
-                    .mapEmpty();
-        });
-    }
-
-    /**
-     * Which of several candidates applies, and whether a site is known, depends on more than one list. A token or a cache buster in the URI
-     * would only displace other responses.
-     */
-    private void allowCaching(
-            RoutingContext context, LookupRequest request, Targets.Resolved resolved, long ageSeconds) {
-        if (request.candidates().size() == 1
-                && request.site().isEmpty()
-                && resolved.target().site().isEmpty()
-                && LOOKUP.takesAll(context)) {
-            CachedLookups.allow(
-                    ApiRequest.of(context),
-                    lookup,
-                    resolved.whole(),
-                    request.all() ? lookup::inspect : lookup::find,
-                    view -> ageSeconds(lookup.oldestOf(view)) == ageSeconds);
-        }
-    }
-
-    /** All that the body of a lookup depends on, beside the state of its service. */
-    private record BodyKey(Target target, boolean all, boolean standby, String shownSite) {}
-
-    /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
-    private Iterator<Buffer> shared(Targets.Resolved resolved, LookupRequest request) {
-        Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), request);
-        ServiceView whole = resolved.whole().view();
-        return !whole.exists() || resolved.whole().incomplete()
-                ? parts.get()
-                : SharedLists.OF_PROCESS.get(
-                        new BodyKey(resolved.target(), request.all(), request.standby(), shownSite()), whole, parts);
-    }
-
-    private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, LookupRequest request) {
-        ListBody<ServiceInstance> body = ResponseBodies.service(view, resolved.view(), request.all(), shownSite());
-        if (request.standby()) {
-            ResponseBodies.addStandby(view.standby(), body);
-        }
-        Target target = resolved.target();
-        if (target.site().isEmpty()) {
-            ResponseBodies.addFailover(view, body);
-        }
-        if (!target.isWhole() || lookup.directory().links().containsKey(target.site())) {
-            body.put("target", target.toString());
-        }
-        return body.incomplete(resolved.whole().incomplete()).parts("", "");
-    }
-
     private static boolean isStream(RoutingContext context) {
-        String accept = context.request().getHeader(HttpHeaders.ACCEPT);
-        return accept != null
-                && accept.contains("text/event-stream")
+        return acceptsStream(RequestHead.of(context))
                 && context.request().method().equals(HttpMethod.GET);
+    }
+
+    private static boolean acceptsStream(RequestHead request) {
+        String accept = request.header(HttpHeaders.ACCEPT);
+        return accept != null && accept.contains("text/event-stream");
     }
 
     private void admitStream(RoutingContext context) {
@@ -579,24 +513,29 @@ public final class DiscoveryRoutes {
     }
 
     private void resolve(RoutingContext context) {
-        String name = context.request().getParam("name");
-        if (name == null || name.isEmpty() || name.length() > 255) {
-            throw new RejectedException(
-                    400, "the parameter name is required, with at most 255 characters: /resolve?name=orders&type=SRV");
-        }
-        ReadScope scope = ReadScope.of(ApiRequest.of(context));
-        names.resolve(name, context.request().getParam("type", "A"), scope)
-                .onSuccess(answer -> head(context, ageSeconds(lookup)).end(Bodies.of(context, answer.encode())))
+        resolve(RequestHead.of(context), ReadScope.of(ApiRequest.of(context)), false)
+                .onSuccess(reply -> reply.putHeaders(context.response())
+                        .end(Bodies.of(context, reply.parts().next())))
                 .onFailure(context::fail);
     }
 
-    private static long ageSeconds(Lookup source) {
-        return source.ageMs() / 1_000;
+    private Future<Reply> resolve(RequestHead request, ReadScope scope, boolean direct) {
+        String name = request.param("name", "");
+        if (name.isEmpty() || name.length() > 255) {
+            throw new RejectedException(
+                    400, "the parameter name is required, with at most 255 characters: /resolve?name=orders&type=SRV");
+        }
+        return names.resolve(name, request.param("type", "A"), scope, direct)
+                .map(answer -> described(Reply.of(Buffer.buffer(answer.encode())), lookup, false));
     }
 
-    private static HttpServerResponse head(RoutingContext context, long ageSeconds) {
-        // Lookups work without a quorum, even after a restart. The Age header shows how old the data is.
-        return jsonHead(context).putHeader(AGE, Long.toString(ageSeconds));
+    /** Adds the headers of a list. Lookups work without a quorum, even after a restart, so {@code Age} shows how old the data is. */
+    static Reply described(Reply list, Lookup source, boolean incomplete) {
+        list.with(HttpHeaders.CONTENT_TYPE, JSON)
+                .with(HttpHeaders.CACHE_CONTROL, NO_STORE)
+                .with(AGE, Long.toString(source.ageMs() / 1_000));
+        ListResponses.markIncomplete(list::with, incomplete);
+        return list;
     }
 
     public static void json(RoutingContext context, JsonObject body) {

@@ -1,8 +1,9 @@
 package dev.rollcall.agent.adapters.http.discovery;
 
 import dev.rollcall.agent.transport.http.Parameters;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.registry.model.Target;
-import io.vertx.ext.web.RoutingContext;
+import io.vertx.core.MultiMap;
 import java.util.List;
 
 /**
@@ -14,23 +15,23 @@ import java.util.List;
  * @param filter empty for none
  */
 record LookupRequest(List<Target> candidates, boolean all, boolean standby, String site, String filter) {
-    static LookupRequest of(RoutingContext context) {
-        String name = DiscoveryRoutes.nameOf(context);
+    /** @param name the text of the target in the path */
+    static LookupRequest of(RequestHead request, String name) {
         List<Target> candidates = Target.candidates(name);
         // A text such as web@west can also be the name of a service that has yet to register.
         boolean namesSite = name.contains("site=");
-        if (context.request().query() == null) {
+        MultiMap given = request.params();
+        if (given.isEmpty()) {
             return new LookupRequest(candidates, false, false, namesSite ? siteOf(candidates) : "", "");
         }
-        candidates = candidates.stream()
-                .map(target -> target.with(context.request().params()::getAll))
-                .toList();
+        candidates =
+                candidates.stream().map(target -> target.with(given::getAll)).toList();
         return new LookupRequest(
                 candidates,
-                Parameters.exactFlag(context, "all"),
-                Parameters.flag(context, "standby"),
-                namesSite || context.request().params().contains("site") ? siteOf(candidates) : "",
-                context.request().getParam("filter", ""));
+                Parameters.exactFlag(request, "all"),
+                Parameters.flag(request, "standby"),
+                namesSite || given.contains("site") ? siteOf(candidates) : "",
+                request.param("filter", ""));
     }
 
     private static String siteOf(List<Target> candidates) {

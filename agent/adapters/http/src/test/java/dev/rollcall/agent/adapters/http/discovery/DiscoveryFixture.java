@@ -159,7 +159,6 @@ final class DiscoveryFixture implements AutoCloseable {
                 new AgentView("n1", "client", () -> upstream, () -> false, detailed -> null),
                 new Limits(MAX_STREAMS, MAX_LISTS, heartbeatMs),
                 TestGate.of(vertx, backend));
-        routes.mountLookup(router);
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
     }

@@ -252,6 +252,6 @@ class EventStreamTest {
     @Test
     void endsWithItsHttp2Request() {
         Http2RequestCount.check(
-                agent.vertx, agent.routes::mountLookup, "/v1/services/orders", () -> agent.routes.openStreams() > 0);
+                agent.vertx, agent.routes::mountOn, "/v1/services/orders", () -> agent.routes.openStreams() > 0);
     }
 }

@@ -874,7 +874,7 @@ class OwnershipIT {
         expect(200, token("payments"), sidecar, lookups.get(0));
     }
 
-    /** Returns the second response on a connection, which the cache of the voter may serve. The headers are the same for all hosts. */
+    /** Returns the second response on a connection, which a direct route may serve. The headers are the same for all hosts. */
     private String exchange(String host, String request) throws IOException {
         try (Http1Connection connection = new Http1Connection(new Socket(host, voter))) {
             String head = request + " HTTP/1.1\r\nHost: localhost\r\n\r\n";

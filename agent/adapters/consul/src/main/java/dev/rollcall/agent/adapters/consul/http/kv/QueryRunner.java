@@ -7,6 +7,7 @@ import dev.rollcall.agent.adapters.consul.http.request.CommonParameters;
 import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
 import dev.rollcall.agent.storeclient.KeyRange;
 import dev.rollcall.agent.transport.call.Backend;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.ext.web.RoutingContext;
@@ -63,7 +64,7 @@ record QueryRunner(BlockingQueries blockingQueries, RangeWatches watches, Backen
         long ageMs = outdatedMs.getAsLong();
         boolean stale = context.request().params().contains("stale")
                 && !context.request().params().contains("consistent")
-                && CommonParameters.accepts(context, ageMs);
+                && CommonParameters.accepts(RequestHead.of(context), ageMs);
         return new Mode(stale, 0, 0, stale ? ageMs : 0);
     }
 

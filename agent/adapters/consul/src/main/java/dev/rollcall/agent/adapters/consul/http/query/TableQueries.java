@@ -5,7 +5,6 @@ import dev.rollcall.agent.adapters.consul.http.request.BlockingQueries;
 import dev.rollcall.agent.adapters.consul.http.request.CommonParameters;
 import dev.rollcall.agent.adapters.consul.http.request.ConsulResponse;
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.discovery.catalog.CachedLookups;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
 import dev.rollcall.agent.discovery.catalog.PagedList;
@@ -14,17 +13,20 @@ import dev.rollcall.agent.discovery.catalog.filter.Filter;
 import dev.rollcall.agent.transport.http.ListResponses;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.body.SharedLists;
+import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
-import dev.rollcall.agent.transport.http.request.Forwarding;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.records.Freshness;
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -48,9 +50,8 @@ public record TableQueries(
     private static final List<String> CONTENT_PARAMETERS =
             List.of("passing", "tag", "node-meta", "near", "pretty", "dc", "filter");
 
-    /** Parameters with which a response may be cached. Others wait, or ask the store. */
-    private static final Set<String> CACHED_PARAMETERS =
-            Set.of("passing", "tag", "node-meta", "near", "pretty", "dc", "stale", "cached");
+    /** With any of them, a query may wait, ask the store or need a worker. */
+    private static final List<String> INDIRECT_PARAMETERS = List.of("index", "wait", "consistent", "filter");
 
     /**
      * Elements of a response.
@@ -86,20 +87,49 @@ public record TableQueries(
             Elements<T> elements,
             Supplier<Stream<T>> content,
             Function<Supplier<Stream<T>>, Stream<T>> shown) {
-        Consumer<Supplier<Stream<T>>> share = selected -> sendShared(
-                context,
-                state,
-                () -> format(context, elements).parts(shown.apply(selected).iterator()));
+        RequestHead request = RequestHead.of(context);
+        Consumer<Supplier<Stream<T>>> share =
+                selected -> send(context, shared(request, state, elements, () -> shown.apply(selected)));
         if (!hasFilter(context)) {
             share.accept(content);
             return;
         }
-        Iterator<Buffer> known = SharedLists.OF_PROCESS.find(sharedKey(context), state);
+        Reply known = SharedLists.OF_PROCESS.find(sharedKey(request), state);
         if (known != null) {
             send(context, known);
         } else {
             read(context, matching(context, elements, content.get()), some -> share.accept(some::stream));
         }
+    }
+
+    /** Returns the body of a JSON array; see {@link #sendShared}. */
+    public <T> Reply shared(RequestHead request, Object state, Elements<T> elements, Supplier<Stream<T>> content) {
+        return SharedLists.OF_PROCESS.get(
+                sharedKey(request),
+                state,
+                () -> format(request, elements).parts(content.get().iterator()));
+    }
+
+    /**
+     * Like {@link #await} and {@link #list}, for a {@link DirectRoute}.
+     *
+     * @param body returns null to leave the request to the router
+     */
+    public @Nullable Reply direct(
+            RequestHead request, ReadScope scope, String service, Function<Lookup.Found, @Nullable Reply> body) {
+        for (String name : INDIRECT_PARAMETERS) {
+            if (request.params().contains(name)) {
+                return null;
+            }
+        }
+        Topic<Lookup.Found> topic = Topic.service(scope, lookup, service);
+        Lookup.Found found = lookup.holds(service) ? topic.read().get().result() : null;
+        Reply reply = found == null ? null : body.apply(found);
+        if (found != null && reply != null) {
+            describe(request, topic, 0, found, reply::with);
+            ConsulResponse.jsonHead(reply::with);
+        }
+        return reply;
     }
 
     /** Sends the elements that match the filter of a request. */
@@ -108,9 +138,9 @@ public record TableQueries(
         select(context, elements, content, found -> send(context, format, found));
     }
 
-    public static <T> ListResponses.Format<T> format(RoutingContext context, Elements<T> elements) {
+    public static <T> ListResponses.Format<T> format(RequestHead request, Elements<T> elements) {
         return new ListResponses.Format<>(
-                "[", "]", one -> ConsulResponse.pieces(context, "", elements.json.apply(one)));
+                "[", "]", one -> ConsulResponse.pieces(request, "", elements.json.apply(one)));
     }
 
     /** Returns the elements that match the filter of a request. */
@@ -134,13 +164,12 @@ public record TableQueries(
      * @param state see {@link SharedLists#get}
      */
     public void sendShared(RoutingContext context, Object state, Supplier<Iterator<Buffer>> encode) {
-        send(context, SharedLists.OF_PROCESS.get(sharedKey(context), state, encode));
+        send(context, SharedLists.OF_PROCESS.get(sharedKey(RequestHead.of(context)), state, encode));
     }
 
-    private String sharedKey(RoutingContext context) {
-        StringBuilder query = new StringBuilder(lookup.directory().own())
-                .append(context.request().path());
-        var parameters = context.request().params();
+    private String sharedKey(RequestHead request) {
+        StringBuilder query = new StringBuilder(lookup.directory().own()).append(request.path());
+        MultiMap parameters = request.params();
         for (String name : CONTENT_PARAMETERS) {
             if (parameters.contains(name)) {
                 parameters
@@ -153,27 +182,6 @@ public record TableQueries(
             }
         }
         return query.toString();
-    }
-
-    /** Allows caching the response with a current list of this site, after {@link #await}; see {@link CachedLookups}. */
-    public void allowCaching(RoutingContext context, Lookup.Found found) {
-        ApiRequest request = ApiRequest.of(context);
-        String site = CommonParameters.site(context);
-        if (CACHED_PARAMETERS.containsAll(context.request().params().names())
-                && !request.hasHeader(Forwarding.OWN_SITE)
-                && ConsulResponse.hasKnownLeader(context)
-                && isOwn(site)) {
-            CachedLookups.allow(
-                    request,
-                    lookup,
-                    found,
-                    lookup::find,
-                    view -> isOwn(site) && lookup.freshness() == Freshness.CURRENT && lists.open() < lists.max());
-        }
-    }
-
-    private boolean isOwn(String site) {
-        return site.isEmpty() || lookup.directory().isOwn(site);
     }
 
     public static boolean hasFilter(RoutingContext context) {
@@ -199,12 +207,12 @@ public record TableQueries(
 
     /** Sends a JSON response in parts. */
     public <T> void send(RoutingContext context, ListResponses.Format<T> format, Stream<T> content) {
-        send(context, format.parts(content.iterator()));
+        send(context, Reply.inParts(format.parts(content.iterator())));
     }
 
-    private void send(RoutingContext context, Iterator<Buffer> parts) {
+    private void send(RoutingContext context, Reply list) {
         ConsulResponse.jsonHead(context);
-        if (!lists.send(context, parts)) {
+        if (!lists.send(context, list)) {
             ConsulResponse.error(
                     context, 503, "too many responses are being sent (limit " + lists.max() + "): try again");
         }
@@ -265,15 +273,7 @@ public record TableQueries(
         Future<Void> confirmed =
                 confirm ? lookup.confirm().recover(cause -> Future.failedFuture(noLeader())) : Future.succeededFuture();
         read(context, confirmed.compose(quorum -> topic.read().get()), list -> {
-            if (!CommonParameters.accepts(
-                    context, lookup.freshness() != Freshness.CURRENT ? Math.max(1, lookup.ageMs()) : 0)) {
-                throw noLeader();
-            }
-            if (list instanceof Lookup.Found found) {
-                DiscoveryErrors.requireListed(found, CommonParameters.site(context));
-            }
-            ListResponses.markIncomplete(context, list.incomplete());
-            setHeaders(context, indexes.after(known, topic, list));
+            describe(RequestHead.of(context), topic, known, list, context.response()::putHeader);
             respond.accept(list);
         });
     }
@@ -291,18 +291,30 @@ public record TableQueries(
                 .onFailure(context::fail);
     }
 
-    private void setHeaders(RoutingContext context, long index) {
+    /**
+     * Adds the headers of a list, or refuses it.
+     *
+     * @param known the index that the client has brought
+     */
+    private <S extends Lookup.Result> void describe(
+            RequestHead request, Topic<S> topic, long known, S list, BiConsumer<CharSequence, CharSequence> headers) {
         boolean outdated = lookup.freshness() != Freshness.CURRENT;
         // Clients reject responses beyond a maximum age, so the few seconds between two queries of the store are not
         // reported.
-        ConsulResponse.setMeta(context, index, outdated ? lookup.ageMs() : 0, !outdated);
-        if (context.request().params().contains("cached")) {
-            // The table is the cache that a watch keeps current.
-            context.response()
-                    .putHeader("X-Cache", "HIT")
-                    .putHeader("Age", Long.toString(outdated ? lookup.ageMs() / 1_000 : 0));
+        long ageMs = outdated ? lookup.ageMs() : 0;
+        if (!CommonParameters.accepts(request, outdated ? Math.max(1, ageMs) : 0)) {
+            throw noLeader();
         }
-        boolean stale = outdated || context.request().params().contains("stale");
-        context.response().putHeader(ConsulResponse.CONSISTENCY, stale ? "stale" : "leader");
+        if (list instanceof Lookup.Found found) {
+            DiscoveryErrors.requireListed(found, CommonParameters.site(request));
+        }
+        ListResponses.markIncomplete(headers, list.incomplete());
+        String consistency = outdated || request.params().contains("stale") ? "stale" : "leader";
+        ConsulResponse.setMeta(headers, indexes.after(known, topic, list), ageMs, !outdated, consistency);
+        if (request.params().contains("cached")) {
+            // The table is the cache that a watch keeps current.
+            headers.accept("X-Cache", "HIT");
+            headers.accept("Age", Long.toString(ageMs / 1_000));
+        }
     }
 }

@@ -1,11 +1,9 @@
 package dev.rollcall.agent.adapters.consul.http.query;
 
 import dev.rollcall.agent.discovery.access.ReadScope;
-import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.TableSubscription;
 import io.vertx.core.Future;
-import io.vertx.ext.web.RoutingContext;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -21,8 +19,7 @@ public record Topic<S extends Lookup.Result>(
         Supplier<Future<S>> read, ToLongFunction<S> index, Function<Runnable, TableSubscription> subscribe) {
 
     /** Returns the topic of one service. */
-    public static Topic<Lookup.Found> service(RoutingContext context, Lookup lookup, String name) {
-        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+    public static Topic<Lookup.Found> service(ReadScope scope, Lookup lookup, String name) {
         return new Topic<>(
                 () -> scope.read(name, () -> lookup.find(name)),
                 found -> found.view().index(),

@@ -3,10 +3,10 @@ package dev.rollcall.agent.adapters.consul.http.request;
 import dev.rollcall.agent.adapters.consul.Scopes;
 import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.settings.GoDuration;
 import io.vertx.core.MultiMap;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import java.time.Duration;
 import java.util.List;
@@ -39,8 +39,12 @@ public final class CommonParameters {
 
     /** Refuses a read that would get other data than it has asked for. */
     public static void checkRead(RoutingContext context) {
-        OF_READS.checkRead(context);
-        checkValues(context);
+        checkRead(RequestHead.of(context));
+    }
+
+    public static void checkRead(RequestHead request) {
+        OF_READS.checkRead(request.params());
+        checkValues(request);
     }
 
     /**
@@ -50,40 +54,43 @@ public final class CommonParameters {
      */
     public static void checkChange(RoutingContext context, String... ofRoute) {
         OF_ALL.and(ofRoute).checkChange(context);
-        checkValues(context);
+        checkValues(RequestHead.of(context));
     }
 
-    private static void checkValues(RoutingContext context) {
-        HttpServerRequest request = context.request();
+    private static void checkValues(RequestHead request) {
         for (String header : SCOPE_HEADERS) {
-            requireDefault("header", header, request.headers());
+            if (request.hasHeader(header)) {
+                requireDefault("header", header, request.headers(header));
+            }
         }
-        if (request.query() == null) {
+        MultiMap given = request.params();
+        if (given.isEmpty()) {
             return;
         }
-        MultiMap given = context.queryParams();
         for (String name : SCOPES) {
-            requireDefault("query parameter", name, given);
+            if (given.contains(name)) {
+                requireDefault("query parameter", name, given.getAll(name));
+            }
         }
         for (String name : PEERS) {
-            if (!given.getAll(name).stream().allMatch(String::isEmpty)) {
+            if (given.contains(name) && !given.getAll(name).stream().allMatch(String::isEmpty)) {
                 throw invalid(name, "there are no peers and sameness groups: leave it out");
             }
         }
-        if (!List.of("", "_all").contains(request.getParam("segment", ""))) {
+        if (!List.of("", "_all").contains(request.param("segment", ""))) {
             throw invalid("segment", "there are no network segments: leave it out");
         }
         if (given.contains("stale") && given.contains("consistent")) {
             throw new RejectedException(400, "Cannot specify ?stale with ?consistent: remove one of them");
         }
-        String maxStale = request.getParam("max_stale", "");
+        String maxStale = request.param("max_stale", "");
         if (!maxStale.isEmpty() && GoDuration.parse(maxStale) == null) {
             throw invalid("max_stale", "use a number with a unit, for example 10s");
         }
     }
 
-    private static void requireDefault(String kind, String name, MultiMap given) {
-        if (given.contains(name) && !given.getAll(name).stream().allMatch(Scopes::isDefault)) {
+    private static void requireDefault(String kind, String name, List<String> values) {
+        if (!values.stream().allMatch(Scopes::isDefault)) {
             throw new RejectedException(400, "Invalid " + kind + ": \"" + name + "\": " + Scopes.ADVICE);
         }
     }
@@ -94,7 +101,11 @@ public final class CommonParameters {
 
     /** Returns the site that the parameter {@code dc} names; empty for none. */
     public static String site(RoutingContext context) {
-        return context.request().getParam("dc", "").toLowerCase(Locale.ROOT);
+        return site(RequestHead.of(context));
+    }
+
+    public static String site(RequestHead request) {
+        return request.param("dc", "").toLowerCase(Locale.ROOT);
     }
 
     /** @throws RejectedException if the parameter {@code dc} names another datacenter */
@@ -112,11 +123,11 @@ public final class CommonParameters {
      *
      * @param outdatedMs 0 for current data
      */
-    public static boolean accepts(RoutingContext context, long outdatedMs) {
-        if (context.request().params().contains("consistent")) {
+    public static boolean accepts(RequestHead request, long outdatedMs) {
+        if (outdatedMs == 0 || request.params().contains("consistent")) {
             return outdatedMs == 0;
         }
-        Duration limit = GoDuration.parse(context.request().getParam("max_stale", ""));
+        Duration limit = GoDuration.parse(request.param("max_stale", ""));
         return limit == null || limit.isZero() || outdatedMs <= limit.toMillis();
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.adapters.consul.http.request;
 
 import dev.rollcall.agent.transport.http.Bodies;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
@@ -10,6 +11,7 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,7 @@ public final class ConsulResponse {
     private static final CharSequence INDEX = HttpHeaders.createOptimized("X-Consul-Index");
     private static final CharSequence KNOWN_LEADER = HttpHeaders.createOptimized("X-Consul-KnownLeader");
     private static final CharSequence LAST_CONTACT = HttpHeaders.createOptimized("X-Consul-LastContact");
-    public static final CharSequence CONSISTENCY = HttpHeaders.createOptimized("X-Consul-Effective-Consistency");
+    private static final CharSequence CONSISTENCY = HttpHeaders.createOptimized("X-Consul-Effective-Consistency");
     private static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
     private static final CharSequence ACCEPT_ENCODING = HttpHeaders.createOptimized("Accept-Encoding");
     private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
@@ -36,16 +38,21 @@ public final class ConsulResponse {
      */
     public static void setMeta(RoutingContext context, long index, long ageMs, boolean knownLeader) {
         String fresh = context.request().params().contains("consistent") ? "consistent" : "leader";
-        context.response()
-                .putHeader(INDEX, Long.toString(Math.max(1, index)))
-                .putHeader(KNOWN_LEADER, Boolean.toString(knownLeader))
-                .putHeader(LAST_CONTACT, Long.toString(Math.max(0, ageMs)))
-                .putHeader(CONSISTENCY, context.request().params().contains("stale") ? "stale" : fresh);
+        String consistency = context.request().params().contains("stale") ? "stale" : fresh;
+        setMeta(context.response()::putHeader, index, ageMs, knownLeader, consistency);
     }
 
-    /** Whether {@link #setMeta} has reported a leader. */
-    public static boolean hasKnownLeader(RoutingContext context) {
-        return Boolean.parseBoolean(context.response().headers().get(KNOWN_LEADER));
+    /** @param headers adds a header */
+    public static void setMeta(
+            BiConsumer<CharSequence, CharSequence> headers,
+            long index,
+            long ageMs,
+            boolean knownLeader,
+            String consistency) {
+        headers.accept(INDEX, Long.toString(Math.max(1, index)));
+        headers.accept(KNOWN_LEADER, Boolean.toString(knownLeader));
+        headers.accept(LAST_CONTACT, Long.toString(Math.max(0, ageMs)));
+        headers.accept(CONSISTENCY, consistency);
     }
 
     /**
@@ -65,10 +72,15 @@ public final class ConsulResponse {
 
     /** Sets the headers of every JSON response. */
     public static HttpServerResponse jsonHead(RoutingContext context) {
-        return context.response()
-                .putHeader(HttpHeaders.CONTENT_TYPE, JSON)
-                .putHeader(HttpHeaders.VARY, ACCEPT_ENCODING)
-                .putHeader(HttpHeaders.CACHE_CONTROL, NO_STORE);
+        jsonHead(context.response()::putHeader);
+        return context.response();
+    }
+
+    /** @param headers adds a header */
+    public static void jsonHead(BiConsumer<CharSequence, CharSequence> headers) {
+        headers.accept(HttpHeaders.CONTENT_TYPE, JSON);
+        headers.accept(HttpHeaders.VARY, ACCEPT_ENCODING);
+        headers.accept(HttpHeaders.CACHE_CONTROL, NO_STORE);
     }
 
     /** Sends a plain-text error. Responses with status 429 and 503 include {@code Retry-After}. */
@@ -87,9 +99,9 @@ public final class ConsulResponse {
     }
 
     /** Encodes an element of a list, with each of its {@code Checks} apart, because each repeats all tags. */
-    public static Iterator<String> pieces(RoutingContext context, String prefix, JsonObject element) {
+    public static Iterator<String> pieces(RequestHead request, String prefix, JsonObject element) {
         Function<Object, String> encode =
-                context.request().params().contains("pretty") ? json -> "\n" + Json.encodePrettily(json) : Json::encode;
+                request.params().contains("pretty") ? json -> "\n" + Json.encodePrettily(json) : Json::encode;
         if (!(element.getValue("Checks") instanceof JsonArray checks) || checks.size() < 2) {
             return List.of(prefix + encode.apply(element)).iterator();
         }

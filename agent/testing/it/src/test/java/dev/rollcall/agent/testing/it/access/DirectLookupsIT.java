@@ -3,6 +3,7 @@ package dev.rollcall.agent.testing.it.access;
 import static dev.rollcall.agent.transport.net.Http1Connection.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.testing.it.AgentProcess;
@@ -24,38 +25,58 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the responses on a lasting connection with those on a new one, whose first request the response cache never serves. The voter
+ * Compares the responses on a lasting connection with those on a new one, whose first request always passes the router. The voter
  * requires read permission, and its client agent does not.
  */
 @SuppressWarnings("NullAway.Init")
-class CachedLookupsIT {
+class DirectLookupsIT {
+    private static final String REFUSALS = "rollcall_access_refusals_total";
     private static final String LIST = get("/v1/services/web");
     private static final String HEALTH = get("/v1/health/service/web?passing");
 
-    private static final List<String> CACHED = List.of(
+    private static final String APPLICATION = get("/eureka/apps/WEB");
+
+    /** The question is for the SRV records of web.service.rollcall. */
+    private static final String DNS = get("/dns-query?dns=AAABAAABAAAAAAAAA3dlYgdzZXJ2aWNlCHJvbGxjYWxsAAAhAAE");
+
+    private static final String RESOLVE = get("/resolve?name=web&type=SRV");
+
+    private static final List<String> DIRECT = List.of(
             LIST,
             HEALTH,
+            APPLICATION,
+            get("/eureka/apps/web", "Accept: text/plain", "Accept: application/json"),
             get("/v1/services/web?all=true"),
             get("/v1/services/web?tag=none&standby"),
-            get("/v1/services/web", "Origin: http://other.example", "Connection: keep-alive"),
-            get("/v1/health/service/web?dc=dc1&stale&cached"),
-            get("/v1/catalog/service/web"));
-
-    private static final List<String> UNCACHED = List.of(
-            get("/v1/services/unknown"),
-            get("/v1/services/web?tga=a"),
             get("/v1/services/web?_=1"),
             get("/v1/services/web?token=a"),
+            get("/v1/services/web:grpc"),
+            get("/v1/services/unknown"),
+            get("/v1/services/web", "Origin: http://other.example", "Connection: keep-alive"),
+            get("/v1/health/service/web?dc=dc1&stale&cached"),
+            get("/v1/health/checks/web?pretty"),
+            get("/v1/catalog/service/web"));
+
+    private static final List<String> ROUTED = List.of(
+            get("/v1/services/web?tga=a"),
             get("/v1/services/web?site=west"),
+            get("/v1/services/web?filter=Port==1"),
+            get("/eureka/apps/UNKNOWN"),
+            get("/eureka/apps/WEB", "Authorization: Basic YTpi"),
+            get("/resolve?name=web&type=MX"),
+            get("/resolve?name=web&tag=a"),
+            get("/dns-query?dns=AA"),
             get("/v1/services/web?all=1"),
             get("/v1/services/web?tag=%"),
-            get("/v1/services/web:grpc"),
             get("/v1/services/web", "Content-Type: application/grpc"),
             get("/v1/services/web", "Content-Length: 2") + "{}",
             get("/v1/health/service/web?index=1&wait=1ms"),
             get("/v1/health/service/web?consistent"),
             get("/v1/health/service/web?ns=other"),
+            get("/v1/health/service/web", "X-Consul-Partition: other"),
             get("/v1/health/service/web?dc=west"),
+            APPLICATION.replace("localhost", "other.example.com"),
+            DNS.replace("localhost", "other.example.com"),
             LIST.replace("localhost", "other.example.com"),
             HEALTH.replace("localhost", "other.example.com"),
             LIST.replace("GET", "HEAD"),
@@ -89,16 +110,18 @@ class CachedLookupsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void cachedResponsesEqualThoseOfTheRoutes(boolean tls) throws Exception {
+    void directRepliesEqualThoseOfTheRouter(boolean tls) throws Exception {
         start(tls);
         register("w1");
         try (Http1Connection lasting = connect(clientPort)) {
             compareAll(lasting);
+            // With two instances, the order of the records changes.
+            List.of(DNS, RESOLVE).forEach(request -> awaitDirect(clientPort, () -> compare(lasting, request)));
             register("w2");
             assertTrue(lasting.exchange(LIST).contains("w2"));
             compareAll(lasting);
+            assertNotEquals(timeless(lasting.exchange(RESOLVE)), timeless(lasting.exchange(RESOLVE)));
 
-            lasting.exchange(LIST);
             String stream = get("/v1/services/web", "Accept: text/event-stream");
             assertTrue(lasting.exchange(stream).contains("text/event-stream"));
         }
@@ -138,27 +161,22 @@ class CachedLookupsIT {
     }
 
     private void compareAll(Http1Connection lasting) throws IOException {
-        for (String request : UNCACHED) {
+        for (String request : ROUTED) {
             double before = hits(clientPort);
             compare(lasting, request);
             compare(lasting, request);
             assertEquals(before, hits(clientPort), request);
         }
-        for (String request : CACHED) {
-            double before = hits(clientPort);
-            // A response whose age has changed is a miss.
-            for (int round = 0; round < 100 && hits(clientPort) == before; round++) {
-                compare(lasting, request);
-            }
-            assertTrue(hits(clientPort) > before, request);
+        for (String request : DIRECT) {
+            awaitDirect(clientPort, () -> compare(lasting, request));
         }
         for (Map.Entry<String, Integer> expected : STATUSES.entrySet()) {
             String response = lasting.exchange(expected.getKey());
             assertTrue(response.startsWith("HTTP/1.1 " + expected.getValue()), expected.getKey() + response);
         }
-        List<String> pipelined = new ArrayList<>(CACHED);
+        List<String> pipelined = new ArrayList<>(DIRECT);
         pipelined.add(get("/v1/health/service/web?consistent"));
-        pipelined.addAll(CACHED);
+        pipelined.addAll(DIRECT);
         lasting.send(String.join("", pipelined));
         for (String request : pipelined) {
             assertEquals(timeless(fresh(clientPort, request)), timeless(lasting.read()), request);
@@ -177,19 +195,32 @@ class CachedLookupsIT {
             Await.until("a token is needed", () -> lasting.exchange(proxied).startsWith("HTTP/1.1 401"));
 
             String token = "Authorization: Bearer " + callers.ok(voterPort, "token", "create", "reader", passwords);
-            List<String> requests = List.of(get("/v1/services/web", token), get("/v1/health/service/web", token));
+            List<String> requests = List.of(
+                    get("/v1/services/web", token),
+                    get("/v1/health/service/web", token),
+                    get("/eureka/apps/WEB", token));
             for (String request : requests) {
-                for (int round = 0; round < 3; round++) {
-                    assertTrue(lasting.exchange(request).startsWith("HTTP/1.1 200"), request);
-                }
+                awaitDirect(
+                        voterPort, () -> assertTrue(lasting.exchange(request).startsWith("HTTP/1.1 200"), request));
             }
+            double refused = metric(voterPort, REFUSALS);
+            for (String request : requests) {
+                String other = request.replace("web", "db").replace("WEB", "DB");
+                assertTrue(lasting.exchange(other).startsWith("HTTP/1.1 403"), other);
+                assertTrue(
+                        lasting.exchange(request.replace("Bearer ", "Bearer x")).startsWith("HTTP/1.1 401"), request);
+            }
+            assertEquals(refused + 2 * requests.size(), metric(voterPort, REFUSALS));
+            String resolve = get("/resolve?name=web&type=SRV", token);
+            awaitDirect(voterPort, () -> assertTrue(lasting.exchange(resolve).contains("w1")));
+
             Who root = Who.withToken(callers.ok(voterPort, "token", "create", "root", passwords));
             callers.etcd(root, voterPort, "auth/user/revoke", "{'name':'reader','role':'reader'}");
             for (String request : requests) {
                 Await.until(
                         "the reader is refused", () -> lasting.exchange(request).startsWith("HTTP/1.1 403"));
             }
-            assertEquals(0, hits(voterPort));
+            assertFalse(lasting.exchange(resolve).contains("w1"));
         }
     }
 
@@ -200,13 +231,13 @@ class CachedLookupsIT {
             Await.until("the list is outdated", () -> lasting.exchange(HEALTH).contains("KnownLeader: false"));
             long first = age(lasting.exchange(LIST));
             Await.until("the age grows", () -> age(lasting.exchange(LIST)) > first);
-            for (String request : CACHED) {
+            for (String request : DIRECT) {
                 compare(lasting, request);
                 compare(lasting, request);
             }
             long before = age(fresh(clientPort, LIST));
-            long cached = age(lasting.exchange(LIST));
-            assertTrue(before <= cached && cached <= age(fresh(clientPort, LIST)));
+            long direct = age(lasting.exchange(LIST));
+            assertTrue(before <= direct && direct <= age(fresh(clientPort, LIST)));
             assertFalse(lasting.exchange(HEALTH).contains("KnownLeader: true"));
         }
     }
@@ -221,7 +252,7 @@ class CachedLookupsIT {
     }
 
     private static String timeless(String response) {
-        return response.replaceAll("\r\n(Age|X-Consul-LastContact): \\d+", "\r\n$1: ?");
+        return response.replaceAll("\r\n(Age|age|X-Consul-LastContact): \\d+", "\r\n$1: ?");
     }
 
     private static long age(String response) {
@@ -230,15 +261,31 @@ class CachedLookupsIT {
         return Long.parseLong(age.group(1));
     }
 
+    private interface Exchange {
+        void run() throws IOException;
+    }
+
+    /** Repeats a request until it gets a direct reply. Rights that are a second old are asked for by the router. */
+    private void awaitDirect(int port, Exchange exchange) {
+        double before = hits(port);
+        Await.until("a direct reply", () -> {
+            exchange.run();
+            exchange.run();
+            return hits(port) > before;
+        });
+    }
+
     private double hits(int port) {
-        String name = "rollcall_response_cache_hits_total ";
+        return metric(port, "rollcall_direct_lookups_total");
+    }
+
+    private double metric(int port, String name) {
         return callers.send(Who.LOCAL, port, "GET /metrics")
                 .body()
                 .lines()
                 .filter(line -> line.startsWith(name))
-                .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
-                .findFirst()
-                .orElseThrow();
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
     }
 
     private String fresh(int port, String request) throws IOException {
