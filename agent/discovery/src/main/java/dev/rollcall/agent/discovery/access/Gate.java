@@ -116,7 +116,8 @@ public final class Gate {
             return ReadScope.OPEN;
         }
         Request request = new Request(caller(head), trusted, certified, head::path, () -> {}, true);
-        return readRights(request).succeeded() ? new ReadScope(this, request, () -> true) : null;
+        Future<Rights> rights = readRights(request);
+        return rights.succeeded() ? new ReadScope(this, request, () -> true, rights) : null;
     }
 
     boolean actsAsAgent(Request request) {

@@ -33,10 +33,18 @@ public final class ReadScope {
     private final Gate.Request request;
     private final BooleanSupplier over;
     private final boolean beganUnchecked;
+    /** The rights of a request that ends at once; null if they have to be asked for each time. */
+    private final @Nullable Future<Rights> fixed;
+
     private volatile Rights lastSelected = GrantedRights.NONE;
 
     /** @param gate null for {@link #OPEN} */
     ReadScope(@Nullable Gate gate, Gate.Request request, BooleanSupplier over) {
+        this(gate, request, over, null);
+    }
+
+    ReadScope(@Nullable Gate gate, Gate.Request request, BooleanSupplier over, @Nullable Future<Rights> fixed) {
+        this.fixed = fixed;
         this.gate = gate;
         this.request = request;
         this.over = over;
@@ -62,7 +70,7 @@ public final class ReadScope {
     public <T> Future<T> read(String service, Supplier<Future<T>> read) {
         return gate == null
                 ? read.get()
-                : gate.readRights(request)
+                : rights(gate)
                         .compose(rights -> gate.require(request, rights, Rights.Action.READ, List.of(service)))
                         .compose(permitted -> read.get());
     }
@@ -120,12 +128,14 @@ public final class ReadScope {
         var unused = Objects.requireNonNull(gate).denial(request, lastSelected, Rights.Action.READ, service);
     }
 
+    private Future<Rights> rights(Gate of) {
+        return fixed != null ? fixed : of.readRights(request);
+    }
+
     private <T> Future<T> ask(Function<Rights, Future<T>> question) {
         return gate == null
                 ? question.apply(GrantedRights.UNLIMITED)
-                : gate.readRights(request)
-                        .compose(question)
-                        .recover(cause -> Future.failedFuture(gate.failure(request, cause)));
+                : rights(gate).compose(question).recover(cause -> Future.failedFuture(gate.failure(request, cause)));
     }
 
     /**

@@ -3,14 +3,13 @@ package dev.rollcall.registry.core.liveness;
 import dev.rollcall.registry.core.liveness.ServiceLosses.Loss;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.table.records.RecordListener;
+import dev.rollcall.registry.core.table.records.SortedInstances;
 import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -62,10 +61,9 @@ public final class Corrections implements RecordListener {
         if (suspects.isEmpty()) {
             return stored.instances(service);
         }
-        SortedMap<String, ServiceInstance> all = new TreeMap<>();
-        stored.instances(service).forEach(instance -> all.put(instance.id(), instance));
-        suspects.forEach(suspect -> all.put(suspect.id(), suspect));
-        return List.copyOf(all.values());
+        SortedInstances all = new SortedInstances(stored.instances(service));
+        suspects.forEach(all::put);
+        return all.toList();
     }
 
     public UnconfirmedRecords unconfirmed() {
@@ -89,6 +87,7 @@ public final class Corrections implements RecordListener {
         if (!canExpire) {
             lasting.add(instance);
         }
+        unconfirmed.count(instance, 1);
         protection.registered(instance, clockMs.getAsLong());
     }
 
@@ -110,11 +109,13 @@ public final class Corrections implements RecordListener {
 
     @Override
     public void replaced(ServiceInstance last) {
+        unconfirmed.count(last, -1);
         protection.unregistered(last);
     }
 
     @Override
     public void allReplaced() {
+        unconfirmed.resetCounts();
         protection.allUnregistered();
     }
 
@@ -170,6 +171,8 @@ public final class Corrections implements RecordListener {
     void decide(String service, long lostMs) {
         long endpoints = stored.instances(service).stream()
                 .filter(ServiceInstance::isEndpoint)
+                // More endpoints than losses decide nothing else.
+                .limit(protection.losses(service))
                 .count();
         protection.decide(service, (int) endpoints, lostMs);
     }

@@ -129,6 +129,12 @@ public final class MassLossProtection {
         }
     }
 
+    /** Returns the number of recent losses of a service. */
+    int losses(String service) {
+        ServiceLosses lost = services.get(service);
+        return lost == null ? 0 : lost.byId.size();
+    }
+
     /** Returns the suspects of a service. */
     public List<ServiceInstance> suspects(String service) {
         ServiceLosses lost = services.get(service);

@@ -1,6 +1,7 @@
 package dev.rollcall.registry.core.liveness;
 
 import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
+import dev.rollcall.registry.core.table.records.SortedInstances;
 import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.Evidence;
@@ -46,6 +47,9 @@ public final class UnconfirmedRecords {
     private final Set<String> withSuspects = new HashSet<>();
     /** The services of which a record says itself that it is unconfirmed. */
     private final Set<String> withOwnReasons = new HashSet<>();
+    /** How many records of a service are suspects of another site or have a reason of their own. Without any, its list is not read. */
+    private final Map<String, Integer> remarkable = new HashMap<>();
+
     /** The services whose marks have changed since the last {@link #takeChanged}. */
     private final Set<String> changed = new HashSet<>();
 
@@ -235,25 +239,51 @@ public final class UnconfirmedRecords {
         own.values().removeIf(Map::isEmpty);
     }
 
+    /** @param change 1 for a record that the table has got, -1 for one that it has lost */
+    void count(ServiceInstance record, int change) {
+        if (record.status() == Status.SUSPECT || ownReasonOf(record) != Evidence.Reason.NONE) {
+            remarkable.merge(record.service(), change, (known, more) -> known + more == 0 ? null : known + more);
+        }
+    }
+
+    void resetCounts() {
+        remarkable.clear();
+    }
+
     /** Returns the stored instances and the suspects of a service with their evidence. */
+    @SuppressWarnings("ReferenceEquality") // a list with suspects is a copy
     List<ServiceInstance> mark(String service, List<ServiceInstance> instances) {
-        if (instances.stream().anyMatch(one -> one.status() == Status.SUSPECT)) {
+        boolean ordinary = instances == stored.instances(service) && !remarkable.containsKey(service);
+        if (!ordinary && instances.stream().anyMatch(one -> one.status() == Status.SUSPECT)) {
             withSuspects.add(service);
         } else {
             withSuspects.remove(service);
         }
-        if (instances.stream().anyMatch(one -> ownReasonOf(one) != Evidence.Reason.NONE)) {
+        if (!ordinary && instances.stream().anyMatch(one -> ownReasonOf(one) != Evidence.Reason.NONE)) {
             withOwnReasons.add(service);
         } else {
             withOwnReasons.remove(service);
         }
         boolean probed = results.containsKey(service);
-        if (!probed && !withSuspects.contains(service) && !own.containsKey(service)) {
-            return instances;
+        if (!probed && !withSuspects.contains(service)) {
+            return own.containsKey(service)
+                    ? overruled(instances, own.get(service).keySet())
+                    : instances;
         }
         return instances.stream()
                 .map(one -> mark(one, probed || one.status() == Status.SUSPECT ? reasonOf(one) : Evidence.Reason.NONE))
                 .toList();
+    }
+
+    private List<ServiceInstance> overruled(List<ServiceInstance> instances, Set<String> ownIds) {
+        SortedInstances marked = new SortedInstances(instances);
+        for (String id : ownIds) {
+            ServiceInstance listed = SortedInstances.find(instances, id);
+            if (listed != null) {
+                marked.put(mark(listed, Evidence.Reason.NONE));
+            }
+        }
+        return marked.toList();
     }
 
     /** Returns the copies of a site whose link is lost. Their ranks depend on that also before a client uses the service. */

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.core.table;
 
+import dev.rollcall.registry.model.ServiceInstance;
 import java.util.HashMap;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -33,7 +34,7 @@ final class FailingServices {
     }
 
     private static boolean isEmptied(ServiceView view) {
-        return view.routed().endpoints().isEmpty()
+        return view.routed().instances().stream().noneMatch(ServiceInstance::isEndpoint)
                 && view.instances().stream().anyMatch(one -> one.liveness().portOpen());
     }
 

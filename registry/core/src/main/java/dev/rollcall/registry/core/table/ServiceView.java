@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  *     can be higher than the store's revision, because suspects are removed without a write
  * @param instances instances in any status, sorted by id
  * @param endpoints instances that may receive traffic, sorted by id, with the weights that the rules give them
- * @param suspects number of endpoints with status {@link Status#SUSPECT}
  * @param failover empty unless the service fails over. Then it has a list with the endpoints of other sites for each tag of the
  *     rule, and for the whole service under the empty text. The other components are always those of one site
  * @param reserve the source of {@link #standby}. It changes without a new index
@@ -34,8 +33,7 @@ public record ServiceView(
         String name,
         long index,
         List<ServiceInstance> instances,
-        List<ServiceInstance> endpoints,
-        int suspects,
+        Endpoints endpoints,
         ServiceRules rules,
         Map<String, ServiceView> failover,
         Reserve reserve) {
@@ -66,19 +64,8 @@ public record ServiceView(
 
     /** Creates a view whose endpoints follow the rules of the service. */
     public static ServiceView of(String name, long index, List<ServiceInstance> instances, ServiceRules rules) {
-        int suspects = 0;
-        for (ServiceInstance instance : instances) {
-            suspects += instance.status() == Status.SUSPECT ? 1 : 0;
-        }
-        return new ServiceView(
-                name,
-                index,
-                List.copyOf(instances),
-                rules.endpointsOf(instances),
-                suspects,
-                rules,
-                Map.of(),
-                Reserve.NONE);
+        List<ServiceInstance> all = List.copyOf(instances);
+        return new ServiceView(name, index, all, new Endpoints(all, rules), rules, Map.of(), Reserve.NONE);
     }
 
     /** Returns the view of some of the instances. The rules apply as if the others did not exist. */
@@ -138,7 +125,7 @@ public record ServiceView(
     ServiceView withSites(Map<String, ServiceView> lists, Reserve next) {
         Map<String, ServiceView> completed = new HashMap<>();
         lists.forEach((tag, list) -> completed.put(tag, list.withSites(Map.of(), next)));
-        return new ServiceView(name, index, instances, endpoints, suspects, rules, Map.copyOf(completed), next);
+        return new ServiceView(name, index, instances, endpoints, rules, Map.copyOf(completed), next);
     }
 
     /** Whether both views add the same instances of other sites, whatever their standby is. */
@@ -150,7 +137,7 @@ public record ServiceView(
     ServiceView at(long newIndex) {
         Map<String, ServiceView> lists = new HashMap<>();
         failover.forEach((tag, list) -> lists.put(tag, list.at(newIndex)));
-        return new ServiceView(name, newIndex, instances, endpoints, suspects, rules, Map.copyOf(lists), reserve);
+        return new ServiceView(name, newIndex, instances, endpoints, rules, Map.copyOf(lists), reserve);
     }
 
     /** Adds the instances of other sites; see {@link SiteMerge}. */
@@ -221,6 +208,11 @@ public record ServiceView(
 
     /** Whether instances are listed that have lost their registration; see {@link Status#SUSPECT}. */
     public boolean isProtected() {
-        return suspects > 0;
+        return suspects() > 0;
+    }
+
+    /** Returns the number of instances with status {@link Status#SUSPECT}. */
+    public int suspects() {
+        return endpoints.suspects();
     }
 }

@@ -213,7 +213,7 @@ final class TableModel implements ListListener {
     }
 
     private void put(ServiceView view) {
-        if (!view.isProtected()) {
+        if (lookups.containsKey(view.name()) && !view.isProtected()) {
             lookups.remove(view.name());
         }
         views.put(view);

@@ -1,7 +1,9 @@
 package dev.rollcall.registry.core.table;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import dev.rollcall.registry.core.fixture.InMemoryKeyValue.Listing;
 import dev.rollcall.registry.core.fixture.Records;
 import dev.rollcall.registry.core.liveness.MassLossProtection;
@@ -10,9 +12,11 @@ import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.Status;
+import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TableModelTest {
@@ -47,6 +51,33 @@ class TableModelTest {
         assertEquals(14, index("orders"));
         assertEquals(List.of(), ids("orders"));
         assertEquals(1, model.snapshot().services().size());
+    }
+
+    /** An index of the whole list would take 40 bytes for each instance. */
+    @Test
+    void changeOfALargeServiceCopiesOnlyReferences() {
+        int size = 10_000;
+        model.lists.apply(
+                2,
+                IntStream.range(0, size)
+                        .mapToObj(i -> put("orders", "i" + i, 2))
+                        .toList());
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        for (int i = 0; i < 100; i++) {
+            model.lists.apply(3 + i, List.of(delete("orders", "i" + 7 * i, 3 + i)));
+        }
+        long bytesEach = (threads.getCurrentThreadAllocatedBytes() - before) / 100 / size;
+
+        assertTrue(bytesEach < 24, () -> bytesEach + " bytes for each instance");
+        List<String> left = IntStream.range(0, size)
+                .filter(i -> i % 7 != 0 || i >= 700)
+                .mapToObj(i -> "i" + i)
+                .sorted()
+                .toList();
+        assertEquals(left, ids("orders"));
+        ServiceView view = model.snapshot().service("orders");
+        assertEquals(view.instances(), view.endpoints());
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -140,7 +141,7 @@ public final class ListLoad {
             return false;
         }
         ServiceInstance instance = known != null ? known : space.share(content.share(decoded));
-        if (!space.add(instance, content.maxBytes(), this::instancesOf, this::remove)) {
+        if (!space.add(instance, content.maxBytes(), this::lastOf, this::remove)) {
             return false;
         }
         changed(size);
@@ -167,6 +168,10 @@ public final class ListLoad {
         lasting.remove(displaced);
         reappeared.remove(displaced);
         changed(content.equalTo(displaced) == null ? -space.sizeOf(displaced) : 0);
+    }
+
+    private ServiceInstance lastOf(String name) {
+        return Objects.requireNonNull(of(name).get(of(name).lastKey()));
     }
 
     private SortedMap<String, ServiceInstance> instancesOf(String name) {

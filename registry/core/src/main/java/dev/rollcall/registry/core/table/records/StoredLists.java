@@ -9,14 +9,11 @@ import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.heap.HeapShares;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -201,13 +198,7 @@ public final class StoredLists {
 
     /** Returns null if the table has no such instance. */
     public @Nullable ServiceInstance instance(String service, String id) {
-        List<ServiceInstance> stored = instances(service);
-        int at = Collections.binarySearch(stored, id, (one, other) -> idOf(one).compareTo(idOf(other)));
-        return at >= 0 ? stored.get(at) : null;
-    }
-
-    private static String idOf(Object instanceOrId) {
-        return instanceOrId instanceof ServiceInstance instance ? instance.id() : (String) instanceOrId;
+        return SortedInstances.find(instances(service), id);
     }
 
     /** Returns the stored instance that equals this one; null if there is none. */
@@ -265,7 +256,7 @@ public final class StoredLists {
         byService.clear();
         load.listed.forEach((service, instances) -> {
             instances.values().forEach(instance -> records.written(instance, !load.lasting.contains(instance)));
-            put(service, instances);
+            put(service, List.copyOf(instances.values()));
         });
         records.updated(List.of());
         if (listRevision < revision) {
@@ -283,9 +274,9 @@ public final class StoredLists {
         }
         boolean wasIncomplete = space.omissions().concern(service);
         Update update = new Update();
-        SortedMap<String, ServiceInstance> instances = update.instancesOf(service);
+        update.touched.put(service, new SortedInstances(List.of()));
         for (ServiceInstance last : instances(service)) {
-            unregister(instances, last.id());
+            unregister(last);
             if (!load.of(service).containsKey(last.id())) {
                 records.removed(last, wasConfirmed && !load.isIncomplete());
             }
@@ -344,8 +335,7 @@ public final class StoredLists {
 
     private void forget(String service) {
         for (ServiceInstance last : instances(service)) {
-            records.replaced(last);
-            space.remove(last);
+            unregister(last);
             records.removed(last, false);
         }
         byService.remove(service);
@@ -381,34 +371,27 @@ public final class StoredLists {
 
     /** The services that one update changes, with a copy of their instances. */
     private final class Update {
-        private final Map<String, SortedMap<String, ServiceInstance>> touched = new HashMap<>();
+        private final Map<String, SortedInstances> touched = new HashMap<>();
 
-        SortedMap<String, ServiceInstance> instancesOf(String service) {
-            return touched.computeIfAbsent(service, first -> {
-                SortedMap<String, ServiceInstance> byId = new TreeMap<>();
-                instances(service).forEach(instance -> byId.put(instance.id(), instance));
-                return byId;
-            });
+        SortedInstances instancesOf(String service) {
+            return touched.computeIfAbsent(service, first -> new SortedInstances(instances(service)));
         }
 
         /** Stores the copies, and returns their services. */
         Set<String> finish(long through, List<Change> events) {
-            touched.forEach(StoredLists.this::put);
+            touched.forEach((service, instances) -> put(service, instances.toList()));
             revision = holdsAll ? through : Math.max(through, revision);
             records.updated(events);
             return new HashSet<>(touched.keySet());
         }
     }
 
-    private void put(String service, SortedMap<String, ServiceInstance> instances) {
+    private void put(String service, List<ServiceInstance> instances) {
         if (holdsAll && instances.isEmpty()) {
             byService.remove(service);
         } else {
             // The key shares the text that the instances hold.
-            String name = instances.isEmpty()
-                    ? service
-                    : instances.values().iterator().next().service();
-            byService.put(name, List.copyOf(instances.values()));
+            byService.put(instances.isEmpty() ? service : instances.get(0).service(), instances);
         }
     }
 
@@ -420,8 +403,10 @@ public final class StoredLists {
     /** @param instance null for a deletion or an invalid record */
     private void apply(Change change, InstanceName name, @Nullable ServiceInstance instance, Update update) {
         Pair pair = change.pair();
-        ServiceInstance last = unregister(update.instancesOf(name.service()), name.id());
-        if (last == null && (change.deleted() || pair.createRevision() != pair.modRevision())) {
+        ServiceInstance last = update.instancesOf(name.service()).remove(name.id());
+        if (last != null) {
+            unregister(last);
+        } else if (change.deleted() || pair.createRevision() != pair.modRevision()) {
             space.missingRecordEnded(name.service());
         }
         if (instance != null) {
@@ -431,24 +416,21 @@ public final class StoredLists {
         }
     }
 
-    private @Nullable ServiceInstance unregister(SortedMap<String, ServiceInstance> instances, String id) {
-        ServiceInstance last = instances.remove(id);
-        if (last != null) {
-            records.replaced(last);
-            space.remove(last);
-        }
-        return last;
+    private void unregister(ServiceInstance last) {
+        records.replaced(last);
+        space.remove(last);
     }
 
     private void register(ServiceInstance instance, boolean canExpire, Update update) {
         records.written(instance, canExpire);
-        boolean added = space.add(instance, maxBytes, update::instancesOf, displaced -> {
-            update.instancesOf(displaced.service()).remove(displaced.id());
-            records.replaced(displaced);
-            records.removed(displaced, false);
-        });
+        boolean added =
+                space.add(instance, maxBytes, name -> update.instancesOf(name).last(), displaced -> {
+                    update.instancesOf(displaced.service()).remove(displaced.id());
+                    records.replaced(displaced);
+                    records.removed(displaced, false);
+                });
         if (added) {
-            update.instancesOf(instance.service()).put(instance.id(), instance);
+            update.instancesOf(instance.service()).put(instance);
         } else {
             records.replaced(instance);
             records.removed(instance, false);

@@ -4,7 +4,6 @@ import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.model.ServiceInstance;
 import java.util.Comparator;
-import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -82,19 +81,19 @@ final class TableSpace {
      * Adds a result of {@link #share}, or leaves it out and returns false.
      *
      * @param limit of all instances
-     * @param held returns the instances of a service that were added
+     * @param lastOf returns the instance with the highest id among those of a service that were added
      * @param displaced receives the instances that are left out instead
      */
     boolean add(
             ServiceInstance instance,
             long limit,
-            Function<String, SortedMap<String, ServiceInstance>> held,
+            Function<String, ServiceInstance> lastOf,
             Consumer<ServiceInstance> displaced) {
         // Measuring reads all texts, and a large instance can displace thousands of others.
         long heapBytes = instance.heapBytes();
         long size = limit - bytes() > AMPLE_BYTES ? heapBytes : sizeOf(instance, heapBytes);
         while (bytes() + size > limit) {
-            ServiceInstance other = givingWayTo(instance, heapBytes, held);
+            ServiceInstance other = givingWayTo(instance, heapBytes, lastOf);
             if (other == null) {
                 omit(instance, limit - bytes());
                 return false;
@@ -118,11 +117,10 @@ final class TableSpace {
     }
 
     private @Nullable ServiceInstance givingWayTo(
-            ServiceInstance instance, long heapBytes, Function<String, SortedMap<String, ServiceInstance>> held) {
+            ServiceInstance instance, long heapBytes, Function<String, ServiceInstance> lastOf) {
         String service = shares.givingWayTo(instance.service(), heapBytes);
         if (service != null) {
-            SortedMap<String, ServiceInstance> instances = held.apply(service);
-            return instances.get(instances.lastKey());
+            return lastOf.apply(service);
         }
         if (isLarge(heapBytes) || large.isEmpty()) {
             return null;
