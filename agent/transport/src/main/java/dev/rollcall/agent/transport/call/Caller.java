@@ -115,8 +115,9 @@ public record Caller(
             return token;
         }
         String header = request.header(HttpHeaders.AUTHORIZATION);
-        boolean bearer = header != null && header.startsWith(BEARER);
-        return bearer ? header.substring(BEARER.length()).strip() : null;
+        return header != null && header.startsWith(BEARER)
+                ? header.substring(BEARER.length()).strip()
+                : null;
     }
 
     /**

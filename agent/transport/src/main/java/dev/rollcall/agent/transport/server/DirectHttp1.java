@@ -1,12 +1,15 @@
 package dev.rollcall.agent.transport.server;
 
 import dev.rollcall.agent.transport.http.message.Reply;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.EncoderException;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.HttpConstants;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
@@ -30,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class DirectHttp1 extends ChannelDuplexHandler {
     private final DirectReplies replies;
     private final ConnectionTimeouts connection;
+    private final Heads heads = new Heads();
+
+    /** What is written here bypasses the connection's encoder. */
+    private final ChannelHandlerContext encoder;
 
     /** Requests that the Vert.x server has got, and whose response it has not completed. */
     private int inFlight;
@@ -41,6 +48,7 @@ final class DirectHttp1 extends ChannelDuplexHandler {
     private boolean served;
 
     private boolean needsFlush;
+    private boolean flushQueued;
 
     private record Headers(HttpHeaders all) implements DirectReplies.Headers {
         @Override
@@ -59,7 +67,26 @@ final class DirectHttp1 extends ChannelDuplexHandler {
         }
     }
 
-    private DirectHttp1(DirectReplies replies, ConnectionTimeouts connection) {
+    /** Netty's encoder writes a head and a body as two buffers. This puts them into one. */
+    private static final class Heads extends HttpResponseEncoder {
+        private static final int USUAL_HEAD_BYTES = 320;
+
+        ByteBuf withBody(ByteBufAllocator allocator, Reply reply) {
+            HttpHeaders headers = new ReadOnlyHttpHeaders(false, reply.headers().toArray(new CharSequence[0]));
+            byte[] body = DirectReplies.bodyOf(reply);
+            ByteBuf out = allocator.ioBuffer(USUAL_HEAD_BYTES + body.length);
+            try {
+                encodeInitialLine(out, new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, headers));
+            } catch (Exception e) {
+                throw new EncoderException(e);
+            }
+            encodeHeaders(headers, out);
+            return out.writeByte(HttpConstants.CR).writeByte(HttpConstants.LF).writeBytes(body);
+        }
+    }
+
+    private DirectHttp1(DirectReplies replies, ConnectionTimeouts connection, ChannelHandlerContext encoder) {
+        this.encoder = encoder;
         this.replies = replies;
         this.connection = connection;
     }
@@ -69,14 +96,14 @@ final class DirectHttp1 extends ChannelDuplexHandler {
         ChannelPipeline pipeline = connection.pipeline();
         ChannelHandlerContext encoder = pipeline.context(HttpResponseEncoder.class);
         if (encoder != null && !connection.isRestricted()) {
-            pipeline.addAfter(encoder.name(), null, new DirectHttp1(replies, connection));
+            pipeline.addAfter(encoder.name(), null, new DirectHttp1(replies, connection, encoder));
         }
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request) {
-            served = serve(context, request);
+            served = serve(request);
             inFlight += served ? 0 : 1;
         }
         if (served) {
@@ -87,7 +114,7 @@ final class DirectHttp1 extends ChannelDuplexHandler {
         }
     }
 
-    private boolean serve(ChannelHandlerContext context, HttpRequest request) {
+    private boolean serve(HttpRequest request) {
         disabled |= !request.decoderResult().isSuccess() || !HttpUtil.isKeepAlive(request);
         boolean offered = !disabled
                 && inFlight == 0
@@ -99,24 +126,30 @@ final class DirectHttp1 extends ChannelDuplexHandler {
         if (reply == null) {
             return false;
         }
-        HttpHeaders headers = new ReadOnlyHttpHeaders(false, reply.headers().toArray(new CharSequence[0]));
-        var unused = context.write(new DefaultFullHttpResponse(
-                HttpVersion.HTTP_1_1,
-                HttpResponseStatus.OK,
-                replies.bodyOf(reply),
-                headers,
-                EmptyHttpHeaders.INSTANCE));
+        var unused = encoder.write(heads.withBody(encoder.alloc(), reply));
         needsFlush = true;
         return true;
     }
 
+    /**
+     * Flushes after the event loop has read its other connections, which takes a quarter less time for each lookup under load. A further
+     * read before that may be the end of the client's input, after which the channel closes at once.
+     */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        if (needsFlush) {
-            needsFlush = false;
-            context.flush();
+        if (flushQueued) {
+            flushReplies();
+        } else if (needsFlush) {
+            flushQueued = true;
+            context.executor().execute(this::flushReplies);
         }
         context.fireChannelReadComplete();
+    }
+
+    private void flushReplies() {
+        needsFlush = false;
+        flushQueued = false;
+        encoder.flush();
     }
 
     @Override

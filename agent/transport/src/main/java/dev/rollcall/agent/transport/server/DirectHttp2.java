@@ -1,6 +1,8 @@
 package dev.rollcall.agent.transport.server;
 
 import dev.rollcall.agent.transport.http.message.Reply;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -86,7 +88,8 @@ final class DirectHttp2 extends Http2FrameListenerDecorator {
             return;
         }
         var unusedHead = encoder.writeHeaders(context, id, headersOf(reply), 0, false, context.newPromise());
-        var unusedBody = encoder.writeData(context, id, replies.bodyOf(reply), 0, true, context.newPromise());
+        ByteBuf body = Unpooled.wrappedBuffer(DirectReplies.bodyOf(reply));
+        var unusedBody = encoder.writeData(context, id, body, 0, true, context.newPromise());
         // The next request has to see the smaller window. The codec flushes when the read is complete.
         encoder.flowController().writePendingBytes();
     }

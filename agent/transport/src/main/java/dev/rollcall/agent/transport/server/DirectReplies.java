@@ -3,7 +3,6 @@ package dev.rollcall.agent.transport.server;
 import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.http.message.Reply;
 import dev.rollcall.agent.transport.http.message.RequestHead;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.QueryStringDecoder;
@@ -90,9 +89,8 @@ final class DirectReplies {
     }
 
     /** Returns the body of a reply of {@link #to}. */
-    ByteBuf bodyOf(Reply reply) {
-        byte[] body = Objects.requireNonNull(reply.whole()).getBytes();
-        return channel.alloc().ioBuffer(body.length).writeBytes(body);
+    static byte[] bodyOf(Reply reply) {
+        return Objects.requireNonNull(reply.whole()).getBytes();
     }
 
     /** Returns where the path ends; -1 if the router might read it otherwise than it is written. */

@@ -13,6 +13,8 @@ import dev.rollcall.agent.testing.it.TestCluster;
 import dev.rollcall.agent.transport.net.Http1Connection;
 import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,6 +127,9 @@ class DirectLookupsIT {
             String stream = get("/v1/services/web", "Accept: text/event-stream");
             assertTrue(lasting.exchange(stream).contains("text/event-stream"));
         }
+        if (!tls) {
+            checkEndOfInput();
+        }
         checkPermissions();
         checkOutage();
     }
@@ -180,6 +185,19 @@ class DirectLookupsIT {
         lasting.send(String.join("", pipelined));
         for (String request : pipelined) {
             assertEquals(timeless(fresh(clientPort, request)), timeless(lasting.read()), request);
+        }
+    }
+
+    /** The agent often reads the last request and the end of the input at once. */
+    private void checkEndOfInput() throws IOException {
+        for (int round = 0; round < 50; round++) {
+            Socket socket = new Socket(InetAddress.getLoopbackAddress(), clientPort);
+            try (Http1Connection connection = new Http1Connection(socket)) {
+                connection.exchange(LIST);
+                connection.send(LIST);
+                socket.shutdownOutput();
+                assertTrue(connection.read().contains("w2"));
+            }
         }
     }
 
