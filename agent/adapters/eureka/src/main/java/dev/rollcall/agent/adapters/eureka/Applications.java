@@ -26,6 +26,8 @@ final class Applications {
     /** Confined to the thread of the catalog. */
     private DeltaLog log = new DeltaLog(maxBytes);
 
+    private InstanceTexts texts = new InstanceTexts(maxBytes);
+
     private volatile @Nullable Current current;
     private volatile long usedMs;
     private final AtomicBoolean following = new AtomicBoolean();
@@ -67,15 +69,17 @@ final class Applications {
         Current before = current;
         Current next = new Current(
                 all,
-                before != null && before.all().listing == state.all() ? before.all() : share(state.all()),
-                before != null && before.delta().listing == state.delta() ? before.delta() : share(state.delta()),
+                before != null && before.all().listing == state.all() ? before.all() : share(state.all(), texts),
+                before != null && before.delta().listing == state.delta()
+                        ? before.delta()
+                        : share(state.delta(), new InstanceTexts(0)),
                 state.completeFromMs());
         current = next;
         return next;
     }
 
-    private SharedListing share(ApplicationListing listing) {
-        return new SharedListing(listing, catalog, maxBytes);
+    private SharedListing share(ApplicationListing listing, InstanceTexts earlier) {
+        return new SharedListing(listing, earlier, catalog, maxBytes);
     }
 
     private void followLater() {
@@ -96,6 +100,7 @@ final class Applications {
         }
         current = null;
         log = new DeltaLog(maxBytes);
+        texts = new InstanceTexts(maxBytes);
         following.set(false);
         return false;
     }

@@ -14,21 +14,30 @@ import java.util.List;
  */
 record Encoding(boolean xml, boolean ownNamesOnly) {
 
+    /** Encodes the instances of a list. */
+    interface Instances {
+        String encode(Application application, Listed listed);
+    }
+
     String contentType() {
         return xml ? "application/xml" : "application/json";
     }
 
     Iterator<Buffer> of(ApplicationListing listing) {
+        return of(listing, this::instance);
+    }
+
+    Iterator<Buffer> of(ApplicationListing listing, Instances instances) {
         String version = Long.toString(listing.version());
         String begin = xml
                 ? "<applications>" + Xml.text("versions__delta", version) + Xml.text("apps__hashcode", listing.hash())
                 : "{\"applications\":{\"versions__delta\":\"" + version + "\",\"apps__hashcode\":\"" + listing.hash()
                         + "\",\"application\":[";
-        return parts(begin, listing.applications(), xml ? "</applications>" : "]}}");
+        return parts(begin, listing.applications(), instances, xml ? "</applications>" : "]}}");
     }
 
     Iterator<Buffer> of(Application application) {
-        return parts(xml ? "" : "{\"application\":", List.of(application), xml ? "" : "}");
+        return parts(xml ? "" : "{\"application\":", List.of(application), this::instance, xml ? "" : "}");
     }
 
     Iterator<Buffer> of(Application application, Listed listed) {
@@ -37,26 +46,28 @@ record Encoding(boolean xml, boolean ownNamesOnly) {
                 .iterator();
     }
 
-    private String instance(Application application, Listed listed) {
+    String instance(Application application, Listed listed) {
         JsonObject json = listed.toJson(application.name(), ownNamesOnly);
         return xml ? Xml.encode(json) : json.encode();
     }
 
-    private Iterator<Buffer> parts(String begin, List<Application> applications, String end) {
-        var format = new ListResponses.Format<List<Application>>(begin, end, all -> new Pieces(this, all));
+    private Iterator<Buffer> parts(String begin, List<Application> applications, Instances instances, String end) {
+        var format = new ListResponses.Format<List<Application>>(begin, end, all -> new Pieces(xml, instances, all));
         return format.parts((applications.isEmpty() ? List.<List<Application>>of() : List.of(applications)).iterator());
     }
 
     /** Has one piece for each instance, so that a large application is not encoded at once. No application is empty. */
     private static final class Pieces implements Iterator<String> {
 
-        private final Encoding encoding;
+        private final boolean xml;
+        private final Instances instances;
         private final List<Application> applications;
         private int application;
         private int instance;
 
-        Pieces(Encoding encoding, List<Application> applications) {
-            this.encoding = encoding;
+        Pieces(boolean xml, Instances instances, List<Application> applications) {
+            this.xml = xml;
+            this.instances = instances;
             this.applications = applications;
         }
 
@@ -67,7 +78,6 @@ record Encoding(boolean xml, boolean ownNamesOnly) {
 
         @Override
         public String next() {
-            boolean xml = encoding.xml();
             Application current = applications.get(application);
             StringBuilder piece = new StringBuilder(xml || (application == 0 && instance == 0) ? "" : ",");
             if (instance == 0) {
@@ -76,7 +86,7 @@ record Encoding(boolean xml, boolean ownNamesOnly) {
                                 ? "<application>" + Xml.text("name", current.name())
                                 : "{\"name\":" + Json.encode(current.name()) + ",\"instance\":[");
             }
-            piece.append(encoding.instance(current, current.instances().get(instance++)));
+            piece.append(instances.encode(current, current.instances().get(instance++)));
             if (instance == current.instances().size()) {
                 application++;
                 instance = 0;

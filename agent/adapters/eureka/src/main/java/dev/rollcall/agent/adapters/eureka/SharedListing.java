@@ -22,6 +22,7 @@ final class SharedListing {
     private static final int PART_BYTES = 64 << 10;
 
     final ApplicationListing listing;
+    private final InstanceTexts texts;
     private final Catalog catalog;
     private final long maxBytes;
     private final Map<Variant, SoftReference<Future<List<Buffer>>>> bodies = new HashMap<>();
@@ -29,7 +30,8 @@ final class SharedListing {
 
     private record Variant(Encoding encoding, boolean gzip) {}
 
-    SharedListing(ApplicationListing listing, Catalog catalog, long maxBytes) {
+    SharedListing(ApplicationListing listing, InstanceTexts texts, Catalog catalog, long maxBytes) {
+        this.texts = texts;
         this.listing = listing;
         this.catalog = catalog;
         this.maxBytes = maxBytes;
@@ -57,7 +59,8 @@ final class SharedListing {
         ByteArrayOutputStream part = new ByteArrayOutputStream();
         long bytes = 0;
         try (OutputStream out = variant.gzip() ? new GZIPOutputStream(part) : part) {
-            for (Iterator<Buffer> plain = variant.encoding().of(listing); plain.hasNext(); ) {
+            Iterator<Buffer> plain = variant.encoding().of(listing, texts.next(variant.encoding()));
+            while (plain.hasNext()) {
                 out.write(plain.next().getBytes());
                 if (bytes + part.size() > maxBytes) {
                     return List.of();

@@ -31,7 +31,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Comparator;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,13 +41,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes of {@code /v1/catalog} and {@code /v1/health} that list services and their instances. */
 record CatalogRoutes(
-        TableQueries queries, NodeRoutes byNode, @Nullable NodeList nodes, AgentInfo agent, ServiceTags serviceTags) {
+        TableQueries queries,
+        NodeRoutes byNode,
+        @Nullable NodeList nodes,
+        AgentInfo agent,
+        ServiceTags serviceTags,
+        MatchingTags matchingTags) {
     private static final Elements<ServiceEntry> HEALTH =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson, ServiceEntry::healthJsonForFilter);
     private static final Elements<ServiceEntry> HEALTH_OF_AGENT =
@@ -58,8 +61,8 @@ record CatalogRoutes(
     /** @param nodes null for another site */
     static CatalogRoutes of(TableQueries queries, @Nullable NodeList nodes, AgentInfo agent, CheckDefinitions checks) {
         CatalogViews views = new CatalogViews(queries.catalog(), nodes, agent);
-        NodeRoutes byNode = new NodeRoutes(queries.catalog(), views, queries, checks);
-        return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags());
+        NodeRoutes byNode = new NodeRoutes(queries.catalog(), views, queries, checks, new PerService<>());
+        return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags(), new MatchingTags());
     }
 
     void datacenters(RoutingContext context) {
@@ -122,21 +125,18 @@ record CatalogRoutes(
         Predicate<ServiceEntry> nodeMeta = nodeMeta(RequestHead.of(context));
         Function<CatalogView, Future<List<Map.Entry<String, SortedSet<String>>>>> matching =
                 some -> queries.matching(context, CATALOG, some.entries(context).filter(nodeMeta))
-                        .map(entries -> tags(entries.stream()).toList());
+                        .map(entries -> MatchingTags.of(entries.stream()));
         Function<List<ServiceView>, CatalogView> pages = view.pages();
         if (pages == null) {
-            Stream<ServiceEntry> all = view.entries(context).filter(nodeMeta);
-            queries.select(context, CATALOG, all, found -> queries.send(context, tagsFormat(context), tags(found)));
+            String query = queries.sharedKey(RequestHead.of(context));
+            TableQueries.read(
+                    context,
+                    queries.withFilter(
+                            context, CATALOG, filter -> matchingTags.of(query, context, view, nodeMeta.and(filter))),
+                    found -> queries.send(context, tagsFormat(context), found.stream()));
         } else {
             queries.send(context, new PagedList<>(tagsFormat(context), pages.andThen(matching), this::joined));
         }
-    }
-
-    /** Returns the tags of the services of these instances, in the order of the services. */
-    private static Stream<Map.Entry<String, SortedSet<String>>> tags(Stream<ServiceEntry> entries) {
-        Map<String, List<ServiceInstance>> byService = entries.map(ServiceEntry::instance)
-                .collect(Collectors.groupingBy(ServiceInstance::service, LinkedHashMap::new, Collectors.toList()));
-        return byService.values().stream().flatMap(instances -> ServiceTags.of(instances).entrySet().stream());
     }
 
     private Map.@Nullable Entry<String, SortedSet<String>> joined(

@@ -9,6 +9,7 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.ext.web.RoutingContext;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -64,16 +65,13 @@ record CatalogView(
 
     /** Returns all instances. Unless the request names a site, those of the sites to which a service fails over are among them. */
     Stream<ServiceEntry> entries(RoutingContext context) {
-        boolean failsOver = CommonParameters.site(context).isEmpty();
-        return entries(failsOver ? ServiceView::routed : UnaryOperator.identity(), instance -> true);
+        return entries(listOf(context), instance -> true);
     }
 
     /** Returns those of {@link #entries(RoutingContext)} that are healthy, but get no traffic because of a split or a probe. */
     Stream<ServiceEntry> withheld(RoutingContext context) {
-        boolean failsOver = CommonParameters.site(context).isEmpty();
-
         return services.services().stream()
-                .map(view -> failsOver ? view.routed() : view)
+                .map(listOf(context))
                 .filter(view -> view.instances().stream()
                                 .filter(ServiceInstance::isEndpoint)
                                 .count()
@@ -99,11 +97,7 @@ record CatalogView(
             @Override
             public boolean tryAdvance(Consumer<? super ServiceEntry> receiver) {
                 while (!service.hasNext() && views.hasNext()) {
-                    ServiceView view = views.next();
-                    service = list.apply(view).instances().stream()
-                            .filter(wanted)
-                            .map(ServiceEntry.in(list.apply(view), datacenter, view.index()))
-                            .iterator();
+                    service = entriesOf(views.next(), list, wanted).iterator();
                 }
                 if (!service.hasNext()) {
                     return false;
@@ -113,6 +107,29 @@ record CatalogView(
             }
         };
         return StreamSupport.stream(entries, false);
+    }
+
+    /** Returns those of {@link #entries(RoutingContext)} that belong to one service, without the servers. */
+    Stream<ServiceEntry> entriesOf(RoutingContext context, ServiceView service) {
+        return entriesOf(service, listOf(context), instance -> true);
+    }
+
+    private Stream<ServiceEntry> entriesOf(
+            ServiceView service, UnaryOperator<ServiceView> list, Predicate<ServiceInstance> wanted) {
+        ServiceView listed = list.apply(service);
+        return listed.instances().stream().filter(wanted).map(ServiceEntry.in(listed, datacenter, service.index()));
+    }
+
+    private static UnaryOperator<ServiceView> listOf(RoutingContext context) {
+        return CommonParameters.site(context).isEmpty() ? ServiceView::routed : UnaryOperator.identity();
+    }
+
+    /** Whether a service has only passing checks and withholds no instance, at this site and with its failover. */
+    boolean passes(ServiceView service) {
+        return service.failover().isEmpty()
+                && service.endpoints().size() == service.instances().size()
+                && entriesOf(service, UnaryOperator.identity(), instance -> true)
+                        .allMatch(entry -> Check.worst(entry.checks()).equals(Check.PASSING));
     }
 
     private Stream<ServiceEntry> serverEntries() {
@@ -137,15 +154,26 @@ record CatalogView(
 
     /** Adds the nodes that only instances name. */
     void addOtherNodes(List<ServiceView> some, SortedMap<String, Node> nodes) {
+        // Most instances are on a node that is known already, and ignoring the case of names is slow.
+        Set<String> settled = new HashSet<>(hosts.keySet());
         for (ServiceView view : some) {
             for (ServiceInstance instance : view.instances()) {
                 String name = instance.agent().id();
-                Node known = nodes.get(name);
-                boolean ofAgent = !instance.details().external();
-                if (known == null || (ofAgent && known.agent() == Agent.NONE && !hosts.containsKey(name))) {
-                    nodes.put(name, Node.of(instance, datacenter, view.index()));
+                if (!settled.contains(name) && addNode(instance, view.index(), nodes)) {
+                    settled.add(name);
                 }
             }
         }
+    }
+
+    /** Returns whether no other instance can replace the node of this one. */
+    private boolean addNode(ServiceInstance instance, long index, SortedMap<String, Node> nodes) {
+        boolean ofAgent = !instance.details().external();
+        Node node = nodes.compute(
+                instance.agent().id(),
+                (name, known) -> known == null || (ofAgent && known.agent() == Agent.NONE && !hosts.containsKey(name))
+                        ? Node.of(instance, datacenter, index)
+                        : known);
+        return node.agent() != Agent.NONE;
     }
 }

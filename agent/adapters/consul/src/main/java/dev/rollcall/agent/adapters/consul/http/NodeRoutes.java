@@ -30,11 +30,17 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes of {@code /v1/catalog} and {@code /v1/health} that list nodes, or services and checks by node. */
-record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, CheckDefinitions definitions) {
+record NodeRoutes(
+        Catalog catalog,
+        CatalogViews views,
+        TableQueries queries,
+        CheckDefinitions definitions,
+        PerService<Boolean> passing) {
     private static final Elements<ServiceEntry> SERVICES = new Elements<>(Schema.SERVICES, ServiceEntry::serviceJson);
     private static final Elements<Node> NODES = new Elements<>(Schema.NODES, Node::json);
     static final Elements<Check> CHECKS = new Elements<>(Schema.CHECKS, Check::json);
@@ -204,10 +210,21 @@ record NodeRoutes(Catalog catalog, CatalogViews views, TableQueries queries, Che
         listAll(context, CHECKS, (view, read) -> {
             Stream<Check> ofNodes = view.newNodes().filter(selected).flatMap(node -> node.checks().stream());
             Predicate<ServiceEntry> onSelected = entry -> selected.test(entry.node());
-            Stream<Check> withheld = view.withheld(context).filter(onSelected).map(Check::ofWithheld);
-            Stream<Check> ofServices = checks(view.entries(context).filter(onSelected), read);
+            CatalogView some = state.equals(Check.WARNING) || state.equals(Check.CRITICAL) ? withTrouble(view) : view;
+            Stream<Check> withheld = some.withheld(context).filter(onSelected).map(Check::ofWithheld);
+            Stream<Check> ofServices = checks(some.entries(context).filter(onSelected), read);
             return Stream.concat(ofNodes, Stream.concat(ofServices, withheld))
                     .filter(check -> state.equals("any") || check.status().equals(state));
         });
+    }
+
+    /** Leaves out the services that have only passing checks. */
+    private CatalogView withTrouble(CatalogView all) {
+        List<ServiceView> services = all.services().services();
+        List<Boolean> passes = passing.of(services, all::passes);
+        return all.with(IntStream.range(0, services.size())
+                .filter(at -> !passes.get(at))
+                .mapToObj(services::get)
+                .toList());
     }
 }

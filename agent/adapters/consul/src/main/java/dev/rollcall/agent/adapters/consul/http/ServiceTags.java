@@ -6,7 +6,6 @@ import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.json.Json;
 import java.lang.ref.WeakReference;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -20,16 +19,14 @@ import java.util.UUID;
  * change, so that changes of health do not wake the clients that watch it. Keeps only fingerprints. Thread-safe.
  */
 final class ServiceTags {
-    private Map<String, Service> services = Map.of();
-    /** Weak, like the views, so that instances that the table has dropped are not kept until the next request. */
+    private final PerService<Long> fingerprints = new PerService<>();
+    /** Weak, so that instances that the table has dropped are not kept until the next request. */
     private WeakReference<Selection> seen = new WeakReference<>(null);
 
     private Content content = new Content(0, 0);
 
     /** @param index table index of the last change */
     record Content(long index, long fingerprint) {}
-
-    private record Service(WeakReference<ServiceView> view, long fingerprint) {}
 
     /** Returns the names and tags of a service. Its instances can have names that differ in case. */
     static SortedMap<String, SortedSet<String>> of(List<ServiceInstance> instances) {
@@ -46,17 +43,9 @@ final class ServiceTags {
         if (seen.refersTo(snapshot)) {
             return content;
         }
-        Map<String, Service> current = new HashMap<>();
-        long sum = 0;
-        for (ServiceView view : snapshot.services()) {
-            Service known = services.get(view.name());
-            Service service = known != null && known.view().refersTo(view)
-                    ? known
-                    : new Service(new WeakReference<>(view), fingerprint(view));
-            current.put(view.name(), service);
-            sum += service.fingerprint();
-        }
-        services = current;
+        long sum = fingerprints.of(snapshot.services(), ServiceTags::fingerprint).stream()
+                .mapToLong(Long::longValue)
+                .sum();
         seen = new WeakReference<>(snapshot);
         if (sum != content.fingerprint() || snapshot.index() < content.index()) {
             content = new Content(snapshot.index(), sum);

@@ -174,6 +174,22 @@ class BlockingQueryTest {
     }
 
     @Test
+    void listsOfAllServicesFollowTheChangeOfOne() {
+        String tagged = SERVICES + "?filter=v2%20in%20ServiceTags";
+        String critical = "/v1/health/state/critical";
+        agent.put("carts", "c1", Status.PASSING, "v2");
+        for (Status status : List.of(Status.PASSING, Status.CRITICAL, Status.PASSING, Status.DRAINING)) {
+            boolean passing = status == Status.PASSING;
+            agent.put("orders", "o1", status, passing ? "v1" : "v2");
+            assertEquals(
+                    passing ? "{\"carts\":[\"v2\"]}" : "{\"carts\":[\"v2\"],\"orders\":[\"v2\"]}",
+                    agent.get(tagged).body().toString());
+            assertEquals(
+                    passing ? 0 : 1, agent.get(critical).body().toJsonArray().size());
+        }
+    }
+
+    @Test
     void filteredServiceListFollowsMetadata() {
         agent.put("orders", "o1", Status.PASSING);
         Future<Response> services = block(SERVICES + "?filter=ServiceMeta.env%20==%20prod");

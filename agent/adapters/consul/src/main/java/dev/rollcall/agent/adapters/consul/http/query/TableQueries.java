@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -145,12 +146,15 @@ public record TableQueries(
 
     /** Returns the elements that match the filter of a request. */
     public <T> Future<List<T>> matching(RoutingContext context, Elements<T> elements, Stream<T> content) {
+        return withFilter(context, elements, matches -> content.filter(matches).toList());
+    }
+
+    /** Runs a task with the test of a request's filter: on a worker if there is one, and otherwise at once. */
+    public <T, R> Future<R> withFilter(RoutingContext context, Elements<T> elements, Function<Predicate<T>, R> task) {
         Expression<JsonObject> filter = filter(context, elements);
-        if (filter == null) {
-            return Future.succeededFuture(content.toList());
-        }
-        return catalog.run(deadline -> content.filter(one -> filter.test(elements.tested.apply(one), deadline))
-                .toList());
+        return filter == null
+                ? Future.succeededFuture(task.apply(one -> true))
+                : catalog.run(deadline -> task.apply(one -> filter.test(elements.tested.apply(one), deadline)));
     }
 
     public void send(RoutingContext context, PagedList<?> list) {
@@ -167,7 +171,8 @@ public record TableQueries(
         send(context, SharedLists.OF_PROCESS.get(sharedKey(RequestHead.of(context)), state, encode));
     }
 
-    private String sharedKey(RequestHead request) {
+    /** Returns a text that is equal for the requests that get the same content. */
+    public String sharedKey(RequestHead request) {
         StringBuilder query = new StringBuilder(lookup.directory().own()).append(request.path());
         MultiMap parameters = request.params();
         for (String name : CONTENT_PARAMETERS) {
