@@ -87,7 +87,7 @@ public final class Corrections implements RecordListener {
         if (!canExpire) {
             lasting.add(instance);
         }
-        unconfirmed.count(instance, 1);
+        unconfirmed.written(instance);
         protection.registered(instance, clockMs.getAsLong());
     }
 
@@ -109,13 +109,13 @@ public final class Corrections implements RecordListener {
 
     @Override
     public void replaced(ServiceInstance last) {
-        unconfirmed.count(last, -1);
+        unconfirmed.replaced(last);
         protection.unregistered(last);
     }
 
     @Override
     public void allReplaced() {
-        unconfirmed.resetCounts();
+        unconfirmed.allReplaced();
         protection.allUnregistered();
     }
 

@@ -73,6 +73,10 @@ final class ProbeResults {
         return endpoints.values().stream().anyMatch(endpoint -> endpoint.finding == Evidence.Finding.REACHED);
     }
 
+    void forget(ServiceInstance instance) {
+        endpoints.remove(new Key(instance));
+    }
+
     void presumeDead(ServiceInstance instance) {
         Endpoint endpoint = endpoints.computeIfAbsent(new Key(instance), first -> new Endpoint(instance, 0));
         endpoint.wasDead = true;

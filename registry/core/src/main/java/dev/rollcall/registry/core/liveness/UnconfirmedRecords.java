@@ -239,14 +239,27 @@ public final class UnconfirmedRecords {
         own.values().removeIf(Map::isEmpty);
     }
 
-    /** @param change 1 for a record that the table has got, -1 for one that it has lost */
-    void count(ServiceInstance record, int change) {
+    /** The table has got a record. If its owner has withdrawn it, the owner also decides when it returns, and not an earlier probe. */
+    void written(ServiceInstance record) {
+        count(record, 1);
+        ProbeResults probed = results.get(record.service());
+        if (probed != null && !mayGetTraffic(record)) {
+            probed.forget(record);
+        }
+    }
+
+    /** The table has lost a record, or gets another version of it. */
+    void replaced(ServiceInstance record) {
+        count(record, -1);
+    }
+
+    private void count(ServiceInstance record, int change) {
         if (record.status() == Status.SUSPECT || ownReasonOf(record) != Evidence.Reason.NONE) {
             remarkable.merge(record.service(), change, (known, more) -> known + more == 0 ? null : known + more);
         }
     }
 
-    void resetCounts() {
+    void allReplaced() {
         remarkable.clear();
     }
 

@@ -105,6 +105,20 @@ class TableModelTest {
                 view.endpoints().stream().map(ServiceInstance::id).toList());
     }
 
+    /** After an outage, its agent writes a failure and the recovery from it faster than a reader reviews its probes. */
+    @Test
+    void instanceThatWasTakenForDeadReturnsWhenItsOwnerReportsARecovery() {
+        model.lists.apply(2, List.of(put("orders", "a", 2), put("orders", "b", 2)));
+        model.corrections.unconfirmed().presumeDead(Records.key("orders", "a"), 0);
+        model.lists.apply(3, List.of(put("orders", "a", 3)));
+        assertEquals(1, model.snapshot().service("orders").endpoints().size());
+
+        String failed = Records.value(Records.instance("orders", "a", Status.CRITICAL));
+        Change failure = new Change(new Pair(Records.key("orders", "a"), failed, 1, 4, 0), false);
+        model.lists.apply(5, List.of(failure, put("orders", "a", 5)));
+        assertEquals(2, model.snapshot().service("orders").endpoints().size());
+    }
+
     @Test
     void replaceReturnsChangedServices() {
         Listings.replace(
