@@ -275,10 +275,11 @@ public final class Discovery {
         var overHttp = dns.httpRoute(gate);
         // A router tries its routes in this order, so those of frequent requests come first.
         List<Consumer<Router>> mounts = List.of(
-                operations.instanceRoutes()::mountOn,
+                consul::mountLookup,
+                lists::mountOn,
                 eureka::mountOn,
                 overHttp::mountOn,
-                lists::mountOn,
+                operations.instanceRoutes()::mountOn,
                 historyRoutes::mountOn,
                 consul::mountOn,
                 consulKeys::mountOn,

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * request, with which it sets the connection up, and every request while it owes a response, so that responses keep their order.
  */
 final class DirectHttp1 extends ChannelDuplexHandler {
+    /** As much as one part of a paced response. */
+    static final int MAX_BODY_BYTES = 64 << 10;
+
     private final DirectReplies replies;
     private final ConnectionTimeouts connection;
     private final Heads heads = new Heads();
@@ -122,7 +125,7 @@ final class DirectHttp1 extends ChannelDuplexHandler {
                 && request.method().equals(HttpMethod.GET)
                 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)
                 && request.headers().contains(HttpHeaderNames.HOST);
-        Reply reply = offered ? replies.to(request.uri(), new Headers(request.headers())) : null;
+        Reply reply = offered ? replies.to(request.uri(), new Headers(request.headers()), MAX_BODY_BYTES) : null;
         if (reply == null) {
             return false;
         }

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * the client's windows have room for any reply, so that its stream ends at once and holds no memory.
  */
 final class DirectHttp2 extends Http2FrameListenerDecorator {
+    /** One frame. */
+    private static final int MAX_BODY_BYTES = 16 << 10;
+
     private final DirectReplies replies;
     private final Http2Connection connection;
     private final Http2ConnectionEncoder encoder;
@@ -81,7 +84,7 @@ final class DirectHttp2 extends Http2FrameListenerDecorator {
         boolean complete = id > lastStream && last;
         lastStream = Math.max(lastStream, id);
         Reply reply = complete && isGet(headers) && hasWindow(id)
-                ? replies.to(headers.path().toString(), new Headers(headers))
+                ? replies.to(headers.path().toString(), new Headers(headers), MAX_BODY_BYTES)
                 : null;
         if (reply == null) {
             super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
@@ -103,8 +106,8 @@ final class DirectHttp2 extends Http2FrameListenerDecorator {
 
     private boolean hasWindow(int id) {
         Http2RemoteFlowController windows = encoder.flowController();
-        return windows.windowSize(connection.stream(id)) >= DirectReplies.MAX_BODY_BYTES
-                && windows.windowSize(connection.connectionStream()) >= DirectReplies.MAX_BODY_BYTES;
+        return windows.windowSize(connection.stream(id)) >= MAX_BODY_BYTES
+                && windows.windowSize(connection.connectionStream()) >= MAX_BODY_BYTES;
     }
 
     private static Http2Headers headersOf(Reply reply) {

@@ -23,9 +23,6 @@ import org.slf4j.LoggerFactory;
  * the client port they go to the Vert.x server, which has the back-pressure. Confined to the event loop of the connection.
  */
 final class DirectReplies {
-    /** Longer bodies are paced. */
-    static final int MAX_BODY_BYTES = 16 << 10;
-
     private static final Logger LOG = LoggerFactory.getLogger(DirectReplies.class);
     private static final MultiMap NO_PARAMETERS =
             MultiMap.caseInsensitiveMultiMap().copy(false);
@@ -64,9 +61,13 @@ final class DirectReplies {
         this.certified = ConnectionOrigin.isCertified(channel);
     }
 
-    /** Returns the reply to a GET request, with a whole body and its length. The caller has to send it. Null for the Vert.x server. */
+    /**
+     * Returns the reply to a GET request, with a whole body and its length. The caller has to send it. Null for the Vert.x server.
+     *
+     * @param maxBodyBytes that server paces longer bodies
+     */
     @Nullable
-    Reply to(String uri, Headers headers) {
+    Reply to(String uri, Headers headers, int maxBodyBytes) {
         int pathEnd = endOfPlainPath(uri);
         if (pathEnd < 0 || !needsOnlyResponse(headers) || !channel.isWritable() || !limiter.isBelowResponseLimit()) {
             return null;
@@ -79,7 +80,7 @@ final class DirectReplies {
             return null;
         }
         Buffer body = reply == null ? null : reply.whole();
-        if (reply == null || body == null || body.length() > MAX_BODY_BYTES) {
+        if (reply == null || body == null || body.length() > maxBodyBytes) {
             return null;
         }
         connection.callBegins();

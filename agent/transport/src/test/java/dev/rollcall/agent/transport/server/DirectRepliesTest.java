@@ -107,6 +107,7 @@ class DirectRepliesTest {
                 LIST,
                 get("/list", "x-count: 7"),
                 get("/list?PAIRS=%33"),
+                get("/list?pairs=30000"),
                 get("/list/a.b:c@d"),
                 get("/list", "Content-Length: 0", "Content-Type: application/json"),
                 get("/list", "Cookie: " + "x".repeat(5_000)));
@@ -128,7 +129,7 @@ class DirectRepliesTest {
                 get("/other"),
                 get("/refused"),
                 get("/parts"),
-                get("/list?pairs=" + DirectReplies.MAX_BODY_BYTES),
+                get("/list?pairs=" + DirectHttp1.MAX_BODY_BYTES),
                 get("/list/../other"),
                 get("/list//a"),
                 get("/list/%61"),

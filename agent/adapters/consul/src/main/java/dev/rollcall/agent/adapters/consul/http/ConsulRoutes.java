@@ -126,8 +126,13 @@ public final class ConsulRoutes {
         return null;
     }
 
-    public void mountOn(Router router) {
+    /** Mounts the routes of most requests. */
+    public void mountLookup(Router router) {
         OF_SERVICE.forEach(route -> get(router, route.prefix + ":name", sites.ofOne(route.listing)));
+    }
+
+    /** Mounts the other routes. */
+    public void mountOn(Router router) {
         open(router, "/v1/status/leader", cluster::leader);
         open(router, "/v1/status/peers", cluster::peers);
         open(router, "/v1/agent/self", cluster::self);

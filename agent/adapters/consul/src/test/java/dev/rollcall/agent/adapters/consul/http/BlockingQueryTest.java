@@ -168,7 +168,7 @@ class BlockingQueryTest {
         long index = agent.get(ORDERS).index();
         Http2RequestCount.check(
                 agent.vertx,
-                agent.routes::mountOn,
+                agent.routes::mountLookup,
                 ORDERS + "?index=" + index + "&wait=1m",
                 () -> agent.blockingQueries.waiting() > 0);
     }

@@ -195,6 +195,7 @@ final class ConsulFixture implements AutoCloseable {
                 agent,
                 blockingQueries,
                 TestGate.of(vertx, backend));
+        routes.mountLookup(router);
         routes.mountOn(router);
         Await.value(server.requestHandler(router).listen(0, "127.0.0.1"));
         registry.start();
