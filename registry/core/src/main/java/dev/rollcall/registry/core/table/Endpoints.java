@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The endpoints of a {@link ServiceView}, which are selected when they are first read. Most states of a large service are replaced
- * before anyone reads them, and selecting for each would make a change cost as much as the whole list. Immutable to its readers.
+ * before a client reads them, and selecting for each would make a change cost as much as the whole list. Immutable to its readers.
  */
 public final class Endpoints extends AbstractList<ServiceInstance> implements RandomAccess {
     private final List<ServiceInstance> instances;

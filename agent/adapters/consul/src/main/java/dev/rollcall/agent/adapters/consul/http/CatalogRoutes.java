@@ -1,5 +1,6 @@
 package dev.rollcall.agent.adapters.consul.http;
 
+import dev.rollcall.agent.adapters.consul.http.query.PerService;
 import dev.rollcall.agent.adapters.consul.http.query.Schema;
 import dev.rollcall.agent.adapters.consul.http.query.TableQueries;
 import dev.rollcall.agent.adapters.consul.http.query.TableQueries.Elements;
@@ -51,7 +52,7 @@ record CatalogRoutes(
         @Nullable NodeList nodes,
         AgentInfo agent,
         ServiceTags serviceTags,
-        MatchingTags matchingTags) {
+        ServiceTags.Matching matchingTags) {
     private static final Elements<ServiceEntry> HEALTH =
             new Elements<>(Schema.HEALTH, ServiceEntry::healthJson, ServiceEntry::healthJsonForFilter);
     private static final Elements<ServiceEntry> HEALTH_OF_AGENT =
@@ -62,7 +63,7 @@ record CatalogRoutes(
     static CatalogRoutes of(TableQueries queries, @Nullable NodeList nodes, AgentInfo agent, CheckDefinitions checks) {
         CatalogViews views = new CatalogViews(queries.catalog(), nodes, agent);
         NodeRoutes byNode = new NodeRoutes(queries.catalog(), views, queries, checks, new PerService<>());
-        return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags(), new MatchingTags());
+        return new CatalogRoutes(queries, byNode, nodes, agent, new ServiceTags(), new ServiceTags.Matching());
     }
 
     void datacenters(RoutingContext context) {
@@ -125,7 +126,7 @@ record CatalogRoutes(
         Predicate<ServiceEntry> nodeMeta = nodeMeta(RequestHead.of(context));
         Function<CatalogView, Future<List<Map.Entry<String, SortedSet<String>>>>> matching =
                 some -> queries.matching(context, CATALOG, some.entries(context).filter(nodeMeta))
-                        .map(entries -> MatchingTags.of(entries.stream()));
+                        .map(entries -> ServiceTags.Matching.of(entries.stream()));
         Function<List<ServiceView>, CatalogView> pages = view.pages();
         if (pages == null) {
             String query = queries.sharedKey(RequestHead.of(context));

@@ -1,5 +1,6 @@
 package dev.rollcall.agent.adapters.consul.http;
 
+import dev.rollcall.agent.adapters.consul.http.query.PerService;
 import dev.rollcall.agent.adapters.consul.http.query.Schema;
 import dev.rollcall.agent.adapters.consul.http.query.TableQueries;
 import dev.rollcall.agent.adapters.consul.http.query.TableQueries.Elements;

@@ -200,7 +200,7 @@ public final class DiscoveryRoutes {
             return resolve(head, scope, true).result();
         }
         DIRECT_LOOKUP.checkRead(head.params());
-        LookupRequest request = LookupRequest.of(head, checked(name));
+        ServiceLookup.Request request = ServiceLookup.Request.of(head, checked(name));
         return acceptsStream(head) || !service.isInMemory(request)
                 ? null
                 : service.targets(request, scope)
@@ -447,7 +447,7 @@ public final class DiscoveryRoutes {
     }
 
     private void service(RoutingContext context) {
-        LookupRequest request = LookupRequest.of(RequestHead.of(context), nameOf(context));
+        ServiceLookup.Request request = ServiceLookup.Request.of(RequestHead.of(context), nameOf(context));
         requireCatalog(context, request.filter());
         service.targets(request, ReadScope.of(ApiRequest.of(context)))
                 .compose(targets -> isStream(context)
@@ -459,7 +459,7 @@ public final class DiscoveryRoutes {
                 .onFailure(context::fail);
     }
 
-    private Future<Void> follow(RoutingContext context, List<Target> candidates, LookupRequest request) {
+    private Future<Void> follow(RoutingContext context, List<Target> candidates, ServiceLookup.Request request) {
         boolean all = request.all();
         admitStream(context);
         Supplier<Quality> quality = () -> {

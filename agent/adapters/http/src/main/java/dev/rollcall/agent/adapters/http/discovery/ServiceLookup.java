@@ -4,9 +4,11 @@ import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.ReadScope;
 import dev.rollcall.agent.discovery.catalog.Catalog;
 import dev.rollcall.agent.discovery.catalog.DiscoveryErrors;
+import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.body.SharedLists;
 import dev.rollcall.agent.transport.http.message.Reply;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Targets;
@@ -14,6 +16,7 @@ import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
 import java.util.Iterator;
 import java.util.List;
@@ -21,11 +24,45 @@ import java.util.function.Supplier;
 
 /** The lookup of one service in {@code /v1}, for the router and for the direct route. Thread-safe. */
 record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
+    /**
+     * The parsed URI of a lookup of one service.
+     *
+     * @param all whether it asks for all instances, instead of the endpoints
+     * @param standby whether it also asks for the standby
+     * @param site the value of that parameter, in the query or in the target; empty for none
+     * @param filter empty for none
+     */
+    record Request(List<Target> candidates, boolean all, boolean standby, String site, String filter) {
+        /** @param name the text of the target in the path */
+        static Request of(RequestHead request, String name) {
+            List<Target> candidates = Target.candidates(name);
+            // A text such as web@west can also be the name of a service that has yet to register.
+            boolean namesSite = name.contains("site=");
+            MultiMap given = request.params();
+            if (given.isEmpty()) {
+                return new Request(candidates, false, false, namesSite ? siteOf(candidates) : "", "");
+            }
+            candidates = candidates.stream()
+                    .map(target -> target.with(given::getAll))
+                    .toList();
+            return new Request(
+                    candidates,
+                    Parameters.exactFlag(request, "all"),
+                    Parameters.flag(request, "standby"),
+                    namesSite || given.contains("site") ? siteOf(candidates) : "",
+                    request.param("filter", ""));
+        }
+
+        private static String siteOf(List<Target> candidates) {
+            return candidates.get(candidates.size() - 1).site();
+        }
+    }
+
     /** All that a body depends on, beside the state of its service. */
     private record BodyKey(Target target, boolean all, boolean standby, String shownSite) {}
 
     /** Whether a request needs neither the store nor a worker. */
-    boolean isInMemory(LookupRequest request) {
+    boolean isInMemory(Request request) {
         for (Target target : request.candidates()) {
             if (!lookup.site(target.site()).holds(target.service())) {
                 return false;
@@ -35,7 +72,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
     }
 
     /** Returns the candidates that the caller may read, in the order in which they apply. */
-    Future<List<Target>> targets(LookupRequest request, ReadScope scope) {
+    Future<List<Target>> targets(Request request, ReadScope scope) {
         List<Target> candidates = request.candidates();
         requireSite(request.site());
         if (request.site().isEmpty() && Target.selectsSubset(request.filter())) {
@@ -59,7 +96,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
     }
 
     /** @param targets the result of {@link #targets} */
-    Future<Reply> reply(LookupRequest request, List<Target> targets) {
+    Future<Reply> reply(Request request, List<Target> targets) {
         return Targets.find(targets, request.all() ? lookup::inspect : lookup::find)
                 .compose(resolved -> {
                     DiscoveryErrors.requireListed(
@@ -88,7 +125,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
     }
 
     /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
-    private Reply shared(Targets.Resolved resolved, LookupRequest request) {
+    private Reply shared(Targets.Resolved resolved, Request request) {
         Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), request);
         ServiceView whole = resolved.whole().view();
         if (resolved.whole().incomplete()) {
@@ -100,7 +137,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
                 : Reply.of(parts.get().next());
     }
 
-    private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, LookupRequest request) {
+    private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, Request request) {
         ListBody<ServiceInstance> body = ResponseBodies.service(view, resolved.view(), request.all(), shownSite());
         if (request.standby()) {
             ResponseBodies.addStandby(view.standby(), body);

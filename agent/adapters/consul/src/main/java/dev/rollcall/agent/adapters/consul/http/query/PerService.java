@@ -1,4 +1,4 @@
-package dev.rollcall.agent.adapters.consul.http;
+package dev.rollcall.agent.adapters.consul.http.query;
 
 import dev.rollcall.registry.core.table.ServiceView;
 import java.lang.ref.WeakReference;
@@ -12,13 +12,13 @@ import java.util.function.Function;
  * Keeps a result for each service until that service changes, so that a list of all services costs little more after a change than
  * the changed ones. It keeps no instances. Thread-safe.
  */
-final class PerService<T> {
+public final class PerService<T> {
     private Map<String, Result<T>> results = Map.of();
 
     private record Result<T>(WeakReference<ServiceView> view, T value) {}
 
     /** Returns the results in the order of the services, and forgets those of all others. */
-    synchronized List<T> of(List<ServiceView> services, Function<ServiceView, T> compute) {
+    public synchronized List<T> of(List<ServiceView> services, Function<ServiceView, T> compute) {
         Map<String, Result<T>> current = new HashMap<>();
         List<T> values = new ArrayList<>(services.size());
         for (ServiceView view : services) {

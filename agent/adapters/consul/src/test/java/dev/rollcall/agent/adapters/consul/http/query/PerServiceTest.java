@@ -1,4 +1,4 @@
-package dev.rollcall.agent.adapters.consul.http;
+package dev.rollcall.agent.adapters.consul.http.query;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
