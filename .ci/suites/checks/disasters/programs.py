@@ -8,12 +8,14 @@ A TARGET that begins with "ipv4:" is a list of addresses, for a channel with gRP
 seconds in the file "deadline".
 
 An instance responds with 500 while its directory has the file "failing". For /health, that file is "unhealthy". If the file
-"work" exists at its start, it has one worker, and each request except /health takes the seconds in that file.
+"work" exists at its start, it has one worker, and each request except /health takes the seconds in that file. With the file
+"greets", a client that sends nothing gets the greeting of SSH.
 """
 
 import http.server
 import importlib
 import os
+import select
 import socketserver
 import sys
 import time
@@ -25,6 +27,11 @@ from pathlib import Path
 def serve(port: int, respond: Callable[[str, str], tuple[int, str]], one_worker: bool = False) -> None:
     class Handler(http.server.BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
+
+        def handle(self) -> None:
+            if os.path.exists("greets") and not select.select([self.connection], [], [], 0.1)[0]:
+                self.wfile.write(b"SSH-2.0-Drill\r\n")
+            super().handle()
 
         def do_GET(self) -> None:
             self.rfile.read(int(self.headers.get("Content-Length", 0)))

@@ -259,6 +259,14 @@ def abandon_handover(stage: Stage) -> None:
     stage.network.hosts[A.name].stop("agent", stage.agents.restart_signal())
 
 
+def freeze_suspects(stage: Stage) -> None:
+    """Times count from the freeze, when the leases have ended and each suspect has had a probe."""
+    stage.kill(A.name, C.name, programs=("agent",))
+    time.sleep(TTL + 5)
+    stage.struck_at = time.monotonic()
+    stage.freeze(A.name, C.name, programs=("instance",))
+
+
 WITNESSES = [
     list_row("frozen", "two of three instances with HTTP checks freeze with their agents", small(http_check=True),
              lambda stage: stage.freeze(A.name, C.name), {B.name}, seconds=8, control=Control.SOONER, window=25),
@@ -266,6 +274,8 @@ WITNESSES = [
              lambda stage: stage.freeze(A.name, C.name), {B.name}, seconds=TTL + 5, control=Control.ANY, window=25),
     list_row("agents-command", "only the agents of these two are killed", small(command_check=True),
              lambda stage: stage.kill(A.name, C.name, programs=("agent",)), set(ABC), seconds=TTL + 1, control=Control.ANY, window=25),
+    list_row("frozen-greeting", "these two greet as OpenSSH does, and freeze as suspects", small(command_check=True, greets=True),
+             freeze_suspects, {B.name}, seconds=AT_ONCE, control=Control.ANY, window=25),
     list_row("4-http", "row 4 with HTTP checks †", Layout([*THREE_CHECKED.nodes, W1, W2], (FAILOVER,)),
              lambda stage: stage.freeze(*ABC), WEST, seconds=8, control=Control.ANY, window=25),
     list_row("handover", "an agent does not return from a handover; then its instance is killed", SMALL,

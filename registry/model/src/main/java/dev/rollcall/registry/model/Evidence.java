@@ -65,6 +65,8 @@ public record Evidence(Reason reason, Finding finding, boolean kept) {
         REACHED,
         /** Every port seems open, because a proxy accepts the connections of this agent. */
         INTERCEPTED,
+        /** The port is open, and its server is asked no more, because it may count each probe as a failed login. */
+        SPARED,
         /** No response, which may also be a fault of this agent's own network. */
         SILENT,
         /** The connection is refused, or closed without a response. */
@@ -75,12 +77,22 @@ public record Evidence(Reason reason, Finding finding, boolean kept) {
         HIDDEN;
 
         public boolean hasFailed() {
-            return this != UNKNOWN && this != REACHED && this != INTERCEPTED;
+            return this != UNKNOWN && this != REACHED && !showsOnlyThePort();
+        }
+
+        /** Whether a dead or frozen process would have the same result. */
+        public boolean showsOnlyThePort() {
+            return this == INTERCEPTED || this == SPARED;
         }
     }
 
     public boolean isConfirmed() {
         return reason == Reason.NONE;
+    }
+
+    /** Whether nothing but an open port speaks for the instance. */
+    public boolean restsOnOpenPort() {
+        return reason.needsProof() && finding.showsOnlyThePort();
     }
 
     public Evidence withKept(boolean isKept) {

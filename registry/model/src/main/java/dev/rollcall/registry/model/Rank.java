@@ -8,7 +8,7 @@ public enum Rank {
     USABLE,
     /** Would be usable, but the split gives its part 0 %. */
     WITHDRAWN,
-    /** Only a probe could show that it has survived: a copy from a lost link before its probe, or behind a proxy that accepts everything. */
+    /** Only a probe could show that it has survived: a copy from a lost link before its probe, or one with no more than an open port. */
     UNPROVEN,
     SILENT,
     REFUSED,
@@ -25,7 +25,7 @@ public enum Rank {
         }
         boolean unprobed =
                 evidence.reason() == Evidence.Reason.LINK_LOST && evidence.finding() == Evidence.Finding.UNKNOWN;
-        if (unprobed || (evidence.reason().needsProof() && evidence.finding() == Evidence.Finding.INTERCEPTED)) {
+        if (unprobed || evidence.restsOnOpenPort()) {
             return UNPROVEN;
         }
         return split.isEmpty() || split.percentOf(split.partOf(instance)) > 0 ? USABLE : WITHDRAWN;
@@ -52,10 +52,11 @@ public enum Rank {
         return switch (of(instance, split)) {
             case USABLE, WITHDRAWN -> "the split gives 0 % to " + Split.describe(split.partOf(instance));
             case UNPROVEN ->
-                (instance.evidence().finding() == Evidence.Finding.INTERCEPTED
-                                ? "a proxy accepts all connections of this agent, and "
-                                : "no probe has reached it, and ")
-                        + why;
+                switch (instance.evidence().finding()) {
+                    case INTERCEPTED -> "a proxy accepts all connections of this agent, and " + why;
+                    case SPARED -> "it speaks a protocol in which a probe is a failed login, and " + why;
+                    default -> "no probe has reached it, and " + why;
+                };
             case SILENT -> "it does not respond to connections, and " + why;
             case REFUSED ->
                 switch (instance.evidence().finding()) {

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.util.Arrays;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,7 @@ record HalfCloseProbe(EventLoop loop, CheckConnections connections, HostPort add
 
     private Future<CheckResult> ask(SocketChannel channel) {
         long listensUntilMs = loop.monotonicMs() + ResponseProbe.LISTEN_MS;
-        ByteBuffer first = ByteBuffer.allocate(1);
+        ByteBuffer first = ByteBuffer.allocate(ResponseProbe.START_BYTES);
         return poll(ResponseProbe.RESPONSE_MS, () -> {
             boolean asked = channel.socket().isOutputShutdown();
             int read;
@@ -72,7 +73,7 @@ record HalfCloseProbe(EventLoop loop, CheckConnections connections, HostPort add
                 read = -1;
             }
             if (read > 0) {
-                return ResponseProbe.FOREIGN;
+                return ResponseProbe.resultOf(Arrays.copyOf(first.array(), read));
             }
             if (read < 0 && !asked) {
                 // A proxy closes by itself if its process is gone.

@@ -9,6 +9,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.channels.ClosedChannelException;
+import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
@@ -34,11 +35,15 @@ record ResponseProbe(
             \r
             """;
 
-    /** A status line, or a frame of HTTP/2 with the type SETTINGS or GOAWAY. */
-    private static final Pattern OF_HTTP = Pattern.compile("(?s)H(T(TP?)?)?|HTTP/.*|\\x00..[\\x04\\x07].*");
+    /** A status line, a frame of HTTP/2 with the type SETTINGS or GOAWAY, or an alert of TLS. */
+    private static final Pattern OF_HTTP =
+            Pattern.compile("(?s)H(T(TP?)?)?|HTTP/.*|\\x00..[\\x04\\x07].*|\\x15\\x03.*");
+
+    /** Enough to tell the protocol of a response. */
+    static final int START_BYTES = 8;
 
     private static final CheckResult RESPONDS = new CheckResult(Outcome.PASS, "responds");
-    static final CheckResult FOREIGN = new CheckResult(Outcome.WARN, "responds in another protocol");
+    private static final CheckResult FOREIGN = new CheckResult(Outcome.WARN, "responds in another protocol");
 
     @Override
     public Future<CheckResult> run() {
@@ -61,17 +66,19 @@ record ResponseProbe(
         Promise<CheckResult> response = Promise.promise();
         socket.exceptionHandler(response::tryFail);
         socket.closeHandler(closed -> response.tryFail(new ClosedChannelException()));
-        socket.handler(bytes -> {
-            String start = bytes.getString(0, Math.min(bytes.length(), 8), "ISO-8859-1");
-            response.tryComplete(
-                    protocol == PortProtocol.HTTP && OF_HTTP.matcher(start).matches() ? RESPONDS : FOREIGN);
-        });
+        socket.handler(bytes ->
+                response.tryComplete(resultOf(bytes.getBytes(0, Math.min(bytes.length(), START_BYTES)))));
         if (protocol == PortProtocol.HTTP) {
             socket.write(REQUEST);
         } else {
             loop.after(LISTEN_MS, () -> response.tryComplete(RESPONDS));
         }
         return response.future();
+    }
+
+    /** Returns the result for the first bytes from a server. */
+    static CheckResult resultOf(byte[] start) {
+        return OF_HTTP.matcher(new String(start, StandardCharsets.ISO_8859_1)).matches() ? RESPONDS : FOREIGN;
     }
 
     private static Future<CheckResult> shakeHands(NetSocket socket) {

@@ -290,6 +290,9 @@ public final class ProbeRound {
             if (intercepted && isReached(one)) {
                 return Evidence.Finding.INTERCEPTED;
             }
+            if (isReached(one) && prober.spares(targetOf(one))) {
+                return Evidence.Finding.SPARED;
+            }
             boolean hasControls = group.isSingledOut(one) && !group.confirmed().isEmpty();
             boolean counts = hasControls ? reachedHere : (anyReached || !anyPending);
             return counts ? findingOf(one) : null;

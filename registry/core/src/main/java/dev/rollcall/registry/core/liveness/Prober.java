@@ -77,6 +77,11 @@ public final class Prober {
         return periodMs <= 1 ? 0 : Math.floorMod(Math.round(phase * (double) periodMs) - loop.monotonicMs(), periodMs);
     }
 
+    /** Whether a target gets only the beginning of a handshake instead of the probe that it asks for. */
+    boolean spares(Target target) {
+        return target.protocol() != PortProtocol.NONE && foreign.contains(target.address());
+    }
+
     /** Releases the sockets. The owners of watches close those. */
     public void close() {
         if (probes != null) {
@@ -91,7 +96,7 @@ public final class Prober {
         }
         HostPort address = target.address();
         try {
-            return probes.ofPort(address, foreign.contains(address) ? PortProtocol.NONE : target.protocol())
+            return probes.ofPort(address, spares(target) ? PortProtocol.NONE : target.protocol())
                     .run()
                     .map(result -> result.outcome() == Outcome.WARN ? noteForeign(address) : result.outcome());
         } catch (InvalidServiceException unusable) {

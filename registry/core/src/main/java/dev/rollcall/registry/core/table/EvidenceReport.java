@@ -69,9 +69,7 @@ public final class EvidenceReport {
 
     private static boolean isDemoted(ServiceInstance instance) {
         Evidence evidence = instance.evidence();
-        return evidence.finding().hasFailed()
-                || (evidence.finding() == Evidence.Finding.INTERCEPTED
-                        && evidence.reason().needsProof());
+        return evidence.finding().hasFailed() || evidence.restsOnOpenPort();
     }
 
     private static String describe(ServiceView view, List<ServiceInstance> differing) {

@@ -70,6 +70,7 @@ class ResponseProbeTest {
         assertEquals(Outcome.PASS, Await.value(probe(port, PortProtocol.TCP)));
         assertEquals(Outcome.PASS, Await.value(probe(http2, PortProtocol.HTTP)));
         assertEquals(Outcome.PASS, Await.value(probe(port, PortProtocol.UNKNOWN)));
+        assertEquals(Outcome.PASS, Await.value(probe(http2, PortProtocol.UNKNOWN)));
         assertEquals(List.of("OPTIONS *"), requests);
     }
 

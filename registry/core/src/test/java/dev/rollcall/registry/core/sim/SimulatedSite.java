@@ -72,6 +72,9 @@ final class SimulatedSite {
     /** What a request to an instance gets although its port is open, by {@code host:port}: it is frozen, or dead behind a proxy. */
     final Map<String, CheckResult.Outcome> deadBehindPort = new HashMap<>();
 
+    /** Whether the instances send a greeting of their own protocol, as MySQL does. */
+    boolean greets;
+
     /** That of the records that are written from now on. */
     PortProtocol speaks = PortProtocol.NONE;
 
@@ -139,9 +142,10 @@ final class SimulatedSite {
                                 ? CheckResult.Outcome.REFUSED
                                 : connectTo(address.toString());
                         boolean asks = open == CheckResult.Outcome.PASS && protocol != PortProtocol.NONE;
+                        CheckResult.Outcome response = greets ? CheckResult.Outcome.WARN : open;
                         CheckResult.Outcome outcome = blocked != null
                                 ? blocked
-                                : asks ? deadBehindPort.getOrDefault(address.toString(), open) : open;
+                                : asks ? deadBehindPort.getOrDefault(address.toString(), response) : open;
                         long delayMs = outcome == CheckResult.Outcome.FAIL
                                 ? 1_500
                                 : outcome == CheckResult.Outcome.SILENT ? 3_000 : 1;

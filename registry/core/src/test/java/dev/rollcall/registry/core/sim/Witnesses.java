@@ -106,6 +106,7 @@ final class Witnesses {
         this.blocked = site.new Node(false);
         this.idle = site.new Node(true);
         site.speaks = seed % 3 == 0 ? PortProtocol.UNKNOWN : PortProtocol.HTTP;
+        site.greets = seed % 6 == 0;
         blocked.blocked = random.nextBoolean() ? Outcome.FAIL : Outcome.REFUSED;
         this.protectBelow = List.of(0, 50, 100).get(random.nextInt(3));
         site.store.keys.put(
@@ -134,6 +135,8 @@ final class Witnesses {
             }
             recover();
         }
+        freezeSuspects(servers.get(random.nextInt(servers.size())));
+        recover();
         guessAddress(servers.get(random.nextInt(servers.size())));
         recover();
         require(idle.table.review().probes() == 0, idle, "has probed a service that it does not use");
@@ -196,6 +199,18 @@ final class Witnesses {
             }
         }
         requireOnly(survivor, site.nodes, site.speaks.isRequest() ? 7_500 : TTL_MS + 3_500);
+    }
+
+    /** Invariant: a suspect that freezes after it has passed probes leaves too. */
+    private void freezeSuspects(Server survivor) {
+        List<Server> others =
+                servers.stream().filter(server -> !server.equals(survivor)).toList();
+        trace("all agents end except that of " + survivor.id);
+        others.forEach(server -> server.loseAgent(true));
+        events.run(2 * TTL_MS);
+        trace("their instances freeze");
+        others.forEach(server -> site.deadBehindPort.put(site.hostPort(SERVICE, server.id), Outcome.SILENT));
+        requireOnly(survivor, site.nodes, 6_000);
     }
 
     private void requireOnly(Server survivor, List<SimulatedSite.Node> nodes, long afterMs) {

@@ -47,6 +47,7 @@ class RanksTest {
             a failed probe is the second witness    |                    | a b:handover:refused c:agent_missing:silent | |     | a        |
             a suspect that responds keeps its share |                    | a b:suspect:reached        |              |         | a b      |
             not if every port seems open            |                    | a b:suspect:intercepted    |              |         | a        |
+            or if its server is spared the probe    |                    | a b:suspect:spared         |              |         | a        |
             unless nothing else is left             |                    | a:suspect:intercepted b:refused |         |         | a        |
             a lease needs no such proof             |                    | a b:no_store:intercepted   |              |         | a b      |
             a lost link does                        | below=2            | a                          | w:lost:intercepted |   | a        |
