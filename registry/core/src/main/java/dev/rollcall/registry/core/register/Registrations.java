@@ -223,16 +223,16 @@ final class Registrations {
     }
 
     /** Returns the part of the {@link SavedServices} for an instance, or for the one that has its id now. */
-    SavedServices.Change saved(OwnedInstance changed, boolean redefined) {
+    SavedServices saved(OwnedInstance changed, boolean redefined) {
         OwnedInstance current = contains(changed)
                 ? changed
                 : find(changed.service(), changed.id()).orElse(null);
         if (current == null) {
-            return new SavedServices.Change(changed.stableName(), true, null, null, null);
+            return SavedServices.change(changed.stableName(), true, null, null, null);
         }
         ServiceDefinition service = redefined && !current.isConfigured() ? current.declared() : null;
         String maintenance = current.modes().override().maintenance();
-        return new SavedServices.Change(current.stableName(), redefined, service, maintenance, current.saved());
+        return SavedServices.change(current.stableName(), redefined, service, maintenance, current.saved());
     }
 
     /** Returns all registrations, without the instances that are being deregistered. */

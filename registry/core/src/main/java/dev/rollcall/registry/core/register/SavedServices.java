@@ -1,5 +1,7 @@
 package dev.rollcall.registry.core.register;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import dev.rollcall.registry.core.checks.ReportedStatus;
 import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -10,18 +12,27 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * What the agent keeps across restarts: the services that were registered at runtime, maintenance modes, drains and
- * the statuses of TTL checks. Stored form: a file may lack every field but its version and its services.
+ * What the agent keeps across restarts: the services that were registered at runtime, maintenance modes, drains and the statuses of TTL
+ * checks. A file is a series of these, one a line. The first is the whole state, and each further one a {@linkplain #change change}.
+ * Stored form: a file may lack every field but its version and its services.
  *
+ * @param removed the services whose definition a change deletes, by {@link OwnedInstance#stableName}
  * @param maintenance reason by service and id, for example {@code web/web-1}
  * @param agentMaintenance reason of the maintenance mode of the whole agent; null if it is off
  * @param instances by {@link OwnedInstance#stableName}
@@ -29,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 record SavedServices(
         List<ServiceDefinition> services,
+        List<String> removed,
         Map<String, String> maintenance,
         @Nullable String agentMaintenance,
         Map<String, SavedInstance> instances,
@@ -37,6 +49,7 @@ record SavedServices(
     static final SavedServices NONE =
             new SavedServices(List.of(), Map.of(), null, Map.of(), SavedNode.NONE, Optional.empty());
 
+    private static final Logger LOG = LoggerFactory.getLogger(SavedServices.class);
     private static final int VERSION = 1;
 
     SavedServices {
@@ -45,56 +58,59 @@ record SavedServices(
         instances = Map.copyOf(instances);
     }
 
+    SavedServices(
+            List<ServiceDefinition> services,
+            Map<String, String> maintenance,
+            @Nullable String agentMaintenance,
+            Map<String, SavedInstance> instances,
+            SavedNode node,
+            Optional<Handover.Lease> handover) {
+        this(services, List.of(), maintenance, agentMaintenance, instances, node, handover);
+    }
+
     /**
-     * The new state of one instance.
+     * Returns the new state of one instance.
      *
      * @param key see {@link OwnedInstance#stableName}
      * @param redefined whether {@code service} replaces the saved definition
      * @param service null if the instance is deregistered or configured, or is not redefined
      * @param maintenance reason of its maintenance mode; null if it is off
      */
-    record Change(
+    static SavedServices change(
             String key,
             boolean redefined,
             @Nullable ServiceDefinition service,
             @Nullable String maintenance,
             @Nullable SavedInstance instance) {
-        JsonObject encode() {
-            JsonObject json = new JsonObject().put("key", key);
-            if (redefined) {
-                json.put("service", service == null ? null : DefinitionJson.encode(service));
-            }
-            return json.put("maintenance", maintenance).put("instance", instance == null ? null : instance.encode());
-        }
-
-        static Change decode(JsonReader json) {
-            String key = json.require("key").text("key");
-            ServiceDefinition service = json.has("service") ? SavedDefinitions.service(json.object("service")) : null;
-            String maintenance = json.textOrNull("maintenance");
-            SavedInstance instance = json.has("instance") ? SavedInstance.decode(json.child("instance")) : null;
-            return new Change(key, service != null || json.isNull("service"), service, maintenance, instance);
-        }
+        return new SavedServices(
+                service == null ? List.of() : List.of(service),
+                redefined && service == null ? List.of(key) : List.of(),
+                instance == null || maintenance == null ? Map.of() : Map.of(instance.name(), maintenance),
+                null,
+                Map.of(key, instance == null ? new SavedInstance(key, false, Map.of()) : instance),
+                SavedNode.NONE,
+                Optional.empty());
     }
 
-    /** Returns the state after changes. */
-    SavedServices with(List<Change> changes) {
+    private SavedServices with(List<SavedServices> changes) {
         Map<String, ServiceDefinition> defined = new LinkedHashMap<>();
-        services.forEach(service -> defined.put(service.name() + "/" + service.id(), service));
+        services.forEach(service -> defined.put(keyOf(service), service));
         Map<String, String> modes = new HashMap<>(maintenance);
         Map<String, SavedInstance> states = new HashMap<>(instances);
-        for (Change change : changes) {
-            if (change.redefined()) {
-                defined.compute(change.key(), (key, earlier) -> change.service());
-            }
-            SavedInstance earlier = states.remove(change.key());
-            modes.remove(earlier == null ? change.key() : earlier.name());
-            SavedInstance instance = change.instance();
-            if (instance != null) {
-                states.put(change.key(), instance);
-                modes.compute(instance.name(), (name, none) -> change.maintenance());
-            }
+        for (SavedServices change : changes) {
+            change.removed.forEach(defined::remove);
+            change.services.forEach(service -> defined.put(keyOf(service), service));
+            change.instances.forEach((key, state) -> {
+                SavedInstance earlier = state.isEmpty() ? states.remove(key) : states.put(key, state);
+                modes.remove(earlier == null ? key : earlier.name());
+                modes.compute(state.name(), (name, before) -> change.maintenance.get(name));
+            });
         }
         return new SavedServices(List.copyOf(defined.values()), modes, agentMaintenance, states, node, handover);
+    }
+
+    private static String keyOf(ServiceDefinition service) {
+        return service.name() + "/" + service.id();
     }
 
     /** Returns the state for a start. Within the time of a handover each TTL begins again, because no service could report. */
@@ -114,59 +130,116 @@ record SavedServices(
         return renewed;
     }
 
-    /**
-     * Writes the JSON text in parts, because it can have many megabytes.
-     *
-     * @param id names this content in the {@link Journal}
-     */
-    void encode(Writer out, long id) throws IOException {
-        out.write("{\n\"version\" : " + VERSION + ",\n\"id\" : " + id + ",\n\"services\" : [");
-        String separator = " ";
+    /** Writes one line of JSON, in parts, because it can have many megabytes. */
+    void encode(Writer out) throws IOException {
+        out.write("{\"version\":" + VERSION + ",\"services\":[");
+        String separator = "";
         for (ServiceDefinition service : services) {
-            out.write(separator + DefinitionJson.encode(service).encodePrettily());
-            separator = ", ";
+            out.write(separator + DefinitionJson.encode(service).encode());
+            separator = ",";
         }
-        out.write(" ],\n\"maintenance\" : " + Json.encodePrettily(maintenance));
-        out.write(",\n\"agentMaintenance\" : " + Json.encode(agentMaintenance));
+        out.write("],\"maintenance\":" + Json.encode(maintenance));
+        out.write(",\"agentMaintenance\":" + Json.encode(agentMaintenance));
+        if (!removed.isEmpty()) {
+            out.write(",\"removed\":" + Json.encode(removed));
+        }
         if (handover.isPresent()) {
-            out.write(",\n\"handover\" : " + handover.get().encode());
+            out.write(",\"handover\":" + handover.get().encode());
         }
         if (!node.equals(SavedNode.NONE)) {
-            out.write(",\n\"node\" : " + node.encode());
+            out.write(",\"node\":" + node.encode());
         }
-        out.write(",\n\"instances\" : {");
-        separator = "\n  ";
+        out.write(",\"instances\":{");
+        separator = "";
         for (Map.Entry<String, SavedInstance> entry : new TreeMap<>(instances).entrySet()) {
-            out.write(separator + Json.encode(entry.getKey()) + " : "
+            out.write(separator + Json.encode(entry.getKey()) + ":"
                     + entry.getValue().encode());
-            separator = ",\n  ";
+            separator = ",";
         }
-        out.write("\n}\n}\n");
+        out.write("}}\n");
     }
 
-    /** @throws InvalidServiceException if the text is damaged or has another version */
-    static SavedServices decode(String text, Journal journal) throws IOException {
+    /**
+     * Returns the state in a file, after its changes.
+     *
+     * @throws InvalidServiceException if the first object is damaged or has another version
+     */
+    static SavedServices read(Path file) throws IOException {
+        String text = textOf(file);
+        int end = endOfFirstObject(text);
         try {
-            JsonReader json = new JsonReader(new JsonObject(text));
-            int version = json.require("version").number("version");
-            if (version != VERSION) {
-                throw new InvalidServiceException("its version is " + version + ", this agent reads " + VERSION);
-            }
-            Map<String, SavedInstance> instances = new HashMap<>();
-            for (String key : json.object("instances").fieldNames()) {
-                instances.put(key, SavedInstance.decode(json.child("instances").child(key)));
-            }
-            Optional<Handover.Lease> handover = json.has("handover")
-                    ? Optional.of(Handover.Lease.decode(json.child("handover")))
-                    : Optional.empty();
-            List<ServiceDefinition> services = json.require("services").objects("services", SavedDefinitions::service);
-            Map<String, String> maintenance = json.textMap("maintenance");
-            String agentMaintenance = json.textOrNull("agentMaintenance");
-            SavedNode node = json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE;
-            return new SavedServices(services, maintenance, agentMaintenance, instances, node, handover)
-                    .with(journal.read(json.longNumber("id")));
+            JsonReader first = new JsonReader(new JsonObject(text.substring(0, end)));
+            SavedServices saved = decode(first).with(changes(file, text.substring(end), SavedServices::decode));
+            Path journal = journalOf(file);
+            return first.has("id") && Files.exists(journal)
+                    ? saved.with(changes(journal, textOf(journal), line -> ofJournal(line, first.longNumber("id"))))
+                    : saved;
         } catch (DecodeException | IllegalArgumentException malformed) {
             throw new InvalidServiceException("it is not valid: " + malformed.getMessage());
         }
+    }
+
+    /** A line that was not synced can end within a character. */
+    private static String textOf(Path file) throws IOException {
+        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    }
+
+    /** Stored form: up to 0.5.0, it has many lines. */
+    private static int endOfFirstObject(String text) throws IOException {
+        try (JsonParser parser = new JsonFactory().createParser(text)) {
+            parser.nextToken();
+            return Math.toIntExact(parser.skipChildren().currentLocation().getCharOffset());
+        }
+    }
+
+    /** Lines that were not synced may be damaged after a power loss, and are left out. */
+    private static List<SavedServices> changes(Path file, String lines, Function<JsonReader, SavedServices> decoder) {
+        List<SavedServices> changes = new ArrayList<>();
+        lines.lines().filter(line -> !line.isBlank()).forEach(line -> {
+            try {
+                changes.add(decoder.apply(new JsonReader(new JsonObject(line))));
+            } catch (DecodeException | InvalidServiceException | IllegalArgumentException damaged) {
+                LOG.warn("a line of {} is incomplete or damaged: the change in it is lost", file);
+            }
+        });
+        return changes;
+    }
+
+    private static SavedServices decode(JsonReader json) {
+        int version = json.require("version").number("version");
+        if (version != VERSION) {
+            throw new InvalidServiceException("its version is " + version + ", this agent reads " + VERSION);
+        }
+        Map<String, SavedInstance> instances = new HashMap<>();
+        for (String key : json.object("instances").fieldNames()) {
+            instances.put(key, SavedInstance.decode(json.child("instances").child(key)));
+        }
+        return new SavedServices(
+                json.require("services").objects("services", SavedDefinitions::service),
+                json.texts("removed"),
+                json.textMap("maintenance"),
+                json.textOrNull("agentMaintenance"),
+                instances,
+                json.has("node") ? SavedNode.decode(json.child("node")) : SavedNode.NONE,
+                json.has("handover") ? Optional.of(Handover.Lease.decode(json.child("handover"))) : Optional.empty());
+    }
+
+    /** Stored form: up to 0.5.0, the changes are in this file. */
+    static Path journalOf(Path file) {
+        return file.resolveSibling(file.getFileName() + ".journal");
+    }
+
+    /** Stored form: a line of the journal counts only for the file whose id it names. */
+    private static SavedServices ofJournal(JsonReader line, long id) {
+        if (line.require("follows", "key").longNumber("follows") != id) {
+            return NONE;
+        }
+        ServiceDefinition service = line.has("service") ? SavedDefinitions.service(line.object("service")) : null;
+        return change(
+                line.text("key"),
+                service != null || line.isNull("service"),
+                service,
+                line.textOrNull("maintenance"),
+                line.has("instance") ? SavedInstance.decode(line.child("instance")) : null);
     }
 }

@@ -26,21 +26,21 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file with the {@link SavedServices} of an agent. A change of one instance is appended to its {@link Journal} with one sync, and
- * changes during a save share the next one. Other changes, and a journal that is as large as the file, replace the file atomically.
+ * The file with the {@link SavedServices} of an agent. A change of one instance is appended with one sync, and changes during a save share
+ * the next one. The first save of a run replaces the file atomically, as do other changes, and appended lines that outgrow the first one.
  * A lock file prevents that two agents with the same data directory take each other's services. Confined to its loop,
  * except {@link #read}.
  */
 final class SavedServicesFile {
     private static final Logger LOG = LoggerFactory.getLogger(SavedServicesFile.class);
-    private static final long MIN_JOURNAL_BYTES = 256 << 10;
+    private static final long MIN_APPENDED_BYTES = 256 << 10;
     private static final long RENEWALS_MS = 1_000;
     private static final long RETRY_MS = 2_000;
 
@@ -48,7 +48,6 @@ final class SavedServicesFile {
     private final Path path;
     private final Registrations content;
     private final Supplier<SavedServices> whole;
-    private final Journal journal;
     /** The saves that callers wait for, by the number of changes that each has to include. */
     private final NavigableMap<Long, Promise<Void>> waiters = new TreeMap<>();
     /** Instances with unwritten changes, and whether their definition is among these. */
@@ -59,11 +58,11 @@ final class SavedServicesFile {
     private boolean renewalsThrottled;
     private boolean renewalsDue;
     private boolean closed;
-    /** Used by one save at a time. */
-    private volatile long id;
+    /** The file that this run has written, open for appending. Used by one save at a time, like the two sizes. */
+    private volatile @Nullable FileChannel file;
 
-    private volatile long fileBytes;
-    private volatile long journalBytes;
+    private volatile long wholeBytes;
+    private volatile long appendedBytes;
     /** Number of changes so far, and the number at the last successful save. */
     private long changes;
 
@@ -84,7 +83,6 @@ final class SavedServicesFile {
         this.loop = loop;
         this.path = path;
         this.content = content;
-        this.journal = new Journal(path.resolveSibling(path.getFileName() + ".journal"));
     }
 
     /**
@@ -101,9 +99,9 @@ final class SavedServicesFile {
             LOG.warn("the services in {} are not registered: {}", path, e.getMessage());
             return SavedServices.NONE;
         }
-        try {
-            SavedServices saved = SavedServices.decode(Files.readString(path), journal);
-            journalBytes = journal.size();
+        try (Stream<String> lines = Files.lines(path, StandardCharsets.ISO_8859_1)) {
+            SavedServices saved = SavedServices.read(path);
+            appendedBytes = lines.skip(1).mapToLong(String::length).sum();
             return saved;
         } catch (IOException | InvalidServiceException damaged) {
             Path aside = path.resolveSibling(path.getFileName() + ".damaged");
@@ -143,8 +141,8 @@ final class SavedServicesFile {
 
     /** Writes what is pending and releases the lock. No save may follow. Never fails. */
     Future<Void> close() {
-        if (lock != null && (saving || journalBytes > 0 || !unwritten.isEmpty())) {
-            // Leaves no journal.
+        if (lock != null && (saving || appendedBytes > 0 || !unwritten.isEmpty())) {
+            // Leaves one JSON object, which any tool and the last release can read.
             changed();
         }
         closed = true;
@@ -157,7 +155,7 @@ final class SavedServicesFile {
         if (open != null) {
             try {
                 open.close();
-                journal.close();
+                closeFile();
             } catch (IOException e) {
                 LOG.debug("cannot close the lock file", e);
             }
@@ -252,43 +250,62 @@ final class SavedServicesFile {
                 }));
     }
 
-    /** Takes the unwritten changes. The task returns the size of the journal. */
-    private Callable<Long> nextWrite() {
-        if (outdated || journalBytes > Math.max(MIN_JOURNAL_BYTES, fileBytes)) {
+    /** Takes the unwritten changes. */
+    private Callable<Boolean> nextWrite() {
+        FileChannel open = file;
+        if (outdated || open == null || appendedBytes > Math.max(MIN_APPENDED_BYTES, wholeBytes)) {
             outdated = false;
             unwritten.clear();
             SavedServices current = whole.get();
             return () -> {
                 replace(current);
-                journal.delete();
-                journalBytes = 0;
-                return journalBytes;
+                appendedBytes = 0;
+                return true;
             };
         }
-        List<SavedServices.Change> appended = new ArrayList<>();
+        List<SavedServices> appended = new ArrayList<>();
         unwritten.forEach((registration, redefined) -> appended.add(content.saved(registration, redefined)));
         unwritten.clear();
         boolean sync = savedChanges != changes;
-        return () -> journalBytes = journal.append(id, appended, sync);
+        return () -> {
+            writeTo(open, appended);
+            if (sync) {
+                open.force(false);
+            }
+            appendedBytes = open.position() - wholeBytes;
+            return true;
+        };
     }
 
     /** Writes in small parts: each thread keeps a direct buffer of the size of its largest write. */
-    static Writer writer(FileChannel file) {
-        return new BufferedWriter(new OutputStreamWriter(Channels.newOutputStream(file), StandardCharsets.UTF_8));
+    private static void writeTo(FileChannel channel, List<SavedServices> lines) throws IOException {
+        Writer out =
+                new BufferedWriter(new OutputStreamWriter(Channels.newOutputStream(channel), StandardCharsets.UTF_8));
+        for (SavedServices line : lines) {
+            line.encode(out);
+        }
+        out.flush();
+    }
+
+    private void closeFile() throws IOException {
+        FileChannel open = file;
+        file = null;
+        if (open != null) {
+            open.close();
+        }
     }
 
     private void replace(SavedServices saved) throws IOException {
         PrivateFiles.createParents(path);
         lock();
-        // Exact in each parser of JSON.
-        id = ThreadLocalRandom.current().nextLong(1, 1L << 53);
+        closeFile();
         try (AtomicFile next = new AtomicFile(path.resolveSibling(path.getFileName() + ".next"))) {
-            Writer out = writer(next.channel());
-            saved.encode(out, id);
-            out.flush();
-            fileBytes = next.channel().position();
+            writeTo(next.channel(), List.of(saved));
+            wholeBytes = next.channel().position();
             next.commit(path);
         }
         PrivateFiles.forceDirectoryOf(path);
+        Files.deleteIfExists(SavedServices.journalOf(path));
+        file = FileChannel.open(path, StandardOpenOption.APPEND);
     }
 }

@@ -153,8 +153,9 @@ class LocalStatusTest {
     void damagedTimesOfReportsShortenTtl() throws IOException {
         register(ttl().initialStatus(Status.PASSING));
         clock.advance(ofMinutes(5));
+        String synced = Files.readString(file());
         report(Status.PASSING, "");
-        Files.writeString(file().resolveSibling("services.json.journal"), "{\"web/");
+        Files.writeString(file(), synced + "{\"web/");
         restartAfter(ofMinutes(4));
         assertEquals(Status.PASSING, instance().status());
         clock.advance(ofSeconds(61));

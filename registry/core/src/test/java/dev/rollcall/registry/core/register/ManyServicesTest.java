@@ -4,7 +4,6 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,6 +36,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An agent with many services shares a lease among them and saves their changes in a journal. With a manual clock. */
+/** An agent with many services shares a lease among them and appends their changes to its file. With a manual clock. */
 @SuppressWarnings("NullAway.Init")
 class ManyServicesTest {
     private static final Vertx VERTX = Vertx.vertx();
@@ -94,11 +94,11 @@ class ManyServicesTest {
     }
 
     @Test
-    void registrationIsOneTransactionAndLeavesTheFile() throws IOException {
+    void registrationIsOneTransactionAndIsAppended() throws IOException {
         byte[] before = Files.readAllBytes(file());
         assertEquals(List.of("txn", "watchKey", "watchKey"), callsDuring(() -> register(web(MANY))));
-        assertArrayEquals(before, Files.readAllBytes(file()));
-        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(journal())));
+        assertArrayEquals(before, Arrays.copyOf(Files.readAllBytes(file()), before.length));
+        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file())));
     }
 
     @Test
@@ -275,11 +275,12 @@ class ManyServicesTest {
     }
 
     @Test
-    void journalDoesNotGrowWithReports() throws IOException {
+    void fileDoesNotGrowWithReports() throws IOException {
+        long before = Files.size(file());
         for (int i = 0; i < 600; i++) {
             value(services.checks().report("web", "i1", "ttl", Status.PASSING, "o".repeat(1_000)));
             clock.advance(ofSeconds(1));
-            assertTrue(!Files.exists(journal()) || Files.size(journal()) < 300_000);
+            assertTrue(Files.size(file()) < before + 300_000);
         }
         restart();
         clock.advance(ofMinutes(55));
@@ -289,7 +290,7 @@ class ManyServicesTest {
 
     @Test
     void incompleteLastLineIsLeftOut() throws IOException {
-        Files.writeString(journal(), "{\"key\":\"web/i1\",\"service\":nu", StandardOpenOption.APPEND);
+        Files.writeString(file(), "{\"version\":1,\"removed\":[\"web/i1\"]", StandardOpenOption.APPEND);
         restart();
         register(web(MANY));
         register(web(MANY + 1));
@@ -298,24 +299,14 @@ class ManyServicesTest {
     }
 
     @Test
-    void journalOfEarlierFileIsIgnored() throws IOException {
-        byte[] earlier = Files.readAllBytes(journal());
-        value(services.registrar().deregister("web", "i" + (MANY - 1), ""));
-        value(services.modes().setAgentMaintenance(true, "", ""));
-        Files.write(journal(), earlier);
-        restart();
-        assertEquals(MANY - 1, states().size());
-    }
-
-    @Test
-    void stopLeavesOneFileAndNoLease() throws IOException {
+    void stopLeavesOneLineAndNoLease() throws IOException {
         Future<Void> stopped = services.stop();
         clock.advance(ofSeconds(10));
         Await.until("it has stopped", () -> {
             clock.runTasks();
             return stopped.isComplete();
         });
-        assertFalse(Files.exists(journal()));
+        assertEquals(1, Files.readAllLines(file()).size());
         assertEquals(List.of(), store.leases());
         restart();
         assertEquals(MANY, states().size());
@@ -373,10 +364,6 @@ class ManyServicesTest {
 
     private Path file() {
         return directory.resolve("run" + run).resolve("services.json");
-    }
-
-    private Path journal() {
-        return file().resolveSibling("services.json.journal");
     }
 
     private void start() {

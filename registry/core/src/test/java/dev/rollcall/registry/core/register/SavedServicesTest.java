@@ -17,6 +17,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.CheckDefinition;
 import dev.rollcall.registry.model.CheckTls;
+import dev.rollcall.registry.model.DefinitionJson;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
@@ -27,10 +28,12 @@ import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,7 +75,7 @@ class SavedServicesTest {
         awaitStatus(Status.PASSING, 1);
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
         // As after a crash: the record is still in the store, and the service does not report again soon.
-        Path copy = copy(file, directory.resolve("copy.json"));
+        Path copy = Files.copy(file, directory.resolve("copy.json"));
         int before = store.commits().size();
         Registry second = start(2, copy, false);
         awaitStatus(Status.PASSING, 2);
@@ -81,12 +84,12 @@ class SavedServicesTest {
                         .noneMatch(commit -> commit.summary().toString().contains("-rollcall/endpoints")),
                 "it stays an endpoint");
         Await.value(second.services().modes().setMaintenance("web", "web-1", true, "new disk", ""));
-        Registry third = start(3, copy(copy, directory.resolve("third.json")), false);
+        Registry third = start(3, Files.copy(copy, directory.resolve("third.json")), false);
         awaitStatus(Status.DRAINING, 3);
         Await.value(third.services().registrar().deregister("web", "web-1", ""));
         assertEquals(
                 List.of(),
-                Await.value(start(4, copy(directory.resolve("third.json"), directory.resolve("4.json")), false)
+                Await.value(start(4, Files.copy(directory.resolve("third.json"), directory.resolve("4.json")), false)
                         .services()
                         .instances()
                         .list()));
@@ -103,9 +106,9 @@ class SavedServicesTest {
                 .registrar()
                 .register(WEB.toBuilder().tag("new").build(), false, ""));
 
-        assertEquals(whole, Files.readString(file));
-        LocalServices second =
-                start(2, copy(file, directory.resolve("later.json")), false).services();
+        assertTrue(Files.readString(file).startsWith(whole + "{"));
+        LocalServices second = start(2, Files.copy(file, directory.resolve("later.json")), false)
+                .services();
         assertEquals(
                 List.of("new"),
                 Await.value(second.instances().list()).get(0).instance().tags());
@@ -170,7 +173,7 @@ class SavedServicesTest {
         Await.value(first.node().addCheck(command));
         awaitStatus(Status.PASSING, 1);
 
-        Path later = copy(file, directory.resolve("later.json"));
+        Path later = Files.copy(file, directory.resolve("later.json"));
         LocalServices strict = start(2, later, false).services();
 
         awaitStatus(Status.CRITICAL, 2);
@@ -179,7 +182,7 @@ class SavedServicesTest {
                 Await.value(strict.instances().list()).get(0).checks());
         assertRefused("--enable-script-checks", Await.value(strict.node().checks()));
         Await.value(strict.registrar().register(WEB.toBuilder().id("web-2").build(), false, ""));
-        SavedServices written = SavedServices.decode(Files.readString(later), new Journal(directory.resolve("none")));
+        SavedServices written = SavedServices.read(later);
         assertEquals(List.of(command), written.services().get(0).checks());
         assertEquals(List.of(command), written.node().checks());
     }
@@ -190,8 +193,8 @@ class SavedServicesTest {
         Path file = directory.resolve("services.json");
         LocalServices first = start(1, file, false).services();
         Await.value(first.registrar().register(WEB, false, ""));
-        String wrong = '"' + field + "\" : " + invalid + ",";
-        String text = Files.readString(file).replace('"' + field + "\" : " + valid + ",", wrong);
+        String wrong = '"' + field + "\":" + invalid + ",";
+        String text = Files.readString(file).replace('"' + field + "\":" + valid + ",", wrong);
         Path later = Files.writeString(directory.resolve("later.json"), text);
 
         LocalServices second = start(2, later, false).services();
@@ -209,7 +212,7 @@ class SavedServicesTest {
         Await.value(second.registrar().register(WEB, true, ""));
         Await.value(second.checks().report("web", "web-1", "service:web-1", Status.PASSING, ""));
         awaitStatus(Status.PASSING, 2);
-        SavedServices saved = SavedServices.decode(Files.readString(later), new Journal(journalOf(later)));
+        SavedServices saved = SavedServices.read(later);
         assertTrue(saved.services().contains(WEB.withCheckIds()), saved::toString);
     }
 
@@ -220,8 +223,8 @@ class SavedServicesTest {
                 WEB.toBuilder().weight(5).warmUp(Duration.ofMinutes(1)).build();
         Await.value(start(1, file, false).services().registrar().register(light, false, ""));
 
-        LocalServices second =
-                start(2, copy(file, directory.resolve("later.json")), false).services();
+        LocalServices second = start(2, Files.copy(file, directory.resolve("later.json")), false)
+                .services();
 
         awaitStatus(Status.CRITICAL, 2);
         assertRefused(
@@ -229,16 +232,57 @@ class SavedServicesTest {
                 Await.value(second.instances().list()).get(0).checks());
     }
 
-    /** Copies the saved services as a crash leaves them. */
-    private static Path copy(Path file, Path to) throws IOException {
-        if (Files.exists(journalOf(file))) {
-            Files.copy(journalOf(file), journalOf(to));
-        }
-        return Files.copy(file, to);
+    @Test
+    void journalOfTheLastReleaseMovesIntoTheFile() throws IOException {
+        Path file = Files.writeString(directory.resolve("services.json"), """
+                {
+                "version" : 1, "id" : 7,
+                "services" : [ %s ]
+                }
+                """.formatted(savedWeb("gone")));
+        Path journal = Files.writeString(
+                directory.resolve("services.json.journal"), """
+                {"key":"web/early","service":%s,"follows":6}
+                {"key":"web/web-1","service":%s,"follows":7}
+                {"key":"web/gone","service":null,"follows":7}
+                {"key":"web/web-1","maintenance":"disk","instance":{"name":"web/web-1","drained":true,"checks":{}},"follows":7}
+                {"key":"web/web-1","service":nu""".formatted(savedWeb("early"), savedWeb("web-1")));
+        byte[] changes = Files.readAllBytes(journal);
+
+        LocalServices services = start(1, file, false).services();
+        awaitStatus(Status.DRAINING, 1);
+        Await.value(services.registrar().register(WEB.toBuilder().id("new").build(), false, ""));
+
+        assertFalse(Files.exists(journal));
+        // A power loss can undo its deletion.
+        Files.write(journal, changes);
+        Await.value(services.modes().setMaintenance("web", "web-1", true, "cable", ""));
+        SavedServices saved = SavedServices.read(file);
+        assertEquals(
+                List.of("web-1", "new"),
+                saved.services().stream().map(ServiceDefinition::id).toList());
+        assertEquals(Map.of("web/web-1", "cable"), saved.maintenance());
     }
 
-    private static Path journalOf(Path file) {
-        return file.resolveSibling(file.getFileName() + ".journal");
+    private static String savedWeb(String id) {
+        return DefinitionJson.encode(WEB.toBuilder().id(id).build()).encode();
+    }
+
+    @Test
+    void tornChangeLosesNoEarlierOne() throws IOException {
+        StringWriter text = new StringWriter();
+        SavedServices.NONE.encode(text);
+        SavedServices.change("web/web-1", true, WEB, null, null).encode(text);
+        int synced = text.toString().getBytes(StandardCharsets.UTF_8).length;
+        SavedServices.change("web/web-1", true, WEB.toBuilder().tag("gr\u00fcn").build(), null, null)
+                .encode(text);
+        byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+        Path file = directory.resolve("services.json");
+
+        for (int length = synced; length < bytes.length - 1; length++) {
+            Files.write(file, Arrays.copyOf(Arrays.copyOf(bytes, length), length + length % 3));
+            assertEquals(List.of(WEB), SavedServices.read(file).services());
+        }
     }
 
     private static void assertRefused(String reason, List<CheckView> checks) {
@@ -295,8 +339,8 @@ class SavedServicesTest {
                 Optional.of(new Handover.Lease(-5, 9)));
         for (SavedServices content : List.of(saved, SavedServices.NONE)) {
             StringWriter text = new StringWriter();
-            content.encode(text, 1);
-            assertEquals(content, SavedServices.decode(text.toString(), new Journal(directory.resolve("absent"))));
+            content.encode(text);
+            assertEquals(content, SavedServices.read(Files.writeString(directory.resolve("saved"), text.toString())));
         }
     }
 

@@ -118,10 +118,8 @@ final class Host {
         // The killed run still holds the lock of its directory, because it shares this JVM.
         Path next = world.newDirectory().resolve(savedServices.getFileName());
         try {
-            for (String name : List.of("services.json", "services.json.journal")) {
-                if (keepFiles && Files.exists(savedServices.resolveSibling(name))) {
-                    Files.copy(savedServices.resolveSibling(name), next.resolveSibling(name));
-                }
+            if (keepFiles && Files.exists(savedServices)) {
+                Files.copy(savedServices, next);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

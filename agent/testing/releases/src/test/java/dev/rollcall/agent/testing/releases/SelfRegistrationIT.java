@@ -96,7 +96,7 @@ class SelfRegistrationIT {
             await("instances web", "passing");
             // The saved definition shows the setting without a measurement of time.
             Path saved = directory.resolve("n1/services.json");
-            Pattern setting = Pattern.compile("\"refusedIsCritical\" : (\\w+)");
+            Pattern setting = Pattern.compile("\"refusedIsCritical\":(\\w+)");
             Await.until(
                     "it is saved",
                     () -> setting.matcher(RunningCommand.read(saved)).find());

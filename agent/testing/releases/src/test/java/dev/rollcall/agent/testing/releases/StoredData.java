@@ -53,7 +53,6 @@ final class StoredData {
     static final String SNAPSHOT = "snapshot.db";
 
     static final String SERVICES = "services.json";
-    static final String JOURNAL = "services.json.journal";
     static final String USED_SERVICES = "sidecar/used-services";
 
     /** Leases with a shorter TTL belong to the agent itself, and may expire during a test. */

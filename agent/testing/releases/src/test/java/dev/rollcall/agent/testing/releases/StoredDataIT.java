@@ -111,7 +111,7 @@ class StoredDataIT {
                 }
                 if (restarted && expected.containsKey("merged")) {
                     assertLoadsUsedServices(agent, directory);
-                    // An orderly stop writes the journal into the file.
+                    // An orderly stop leaves one object with all changes.
                     agent.terminate();
                     String merged = Files.readString(services)
                             .replace("127.0.0.1:" + agent.clientPort(), "127.0.0.1:" + expected.getInteger("port"));

@@ -112,7 +112,7 @@ class StoredDataRecorder {
                 writeThroughConsulApi(voter);
                 useService(release, directory, voter, store);
                 registerExternalServices(voter);
-                fillJournal(voter);
+                appendChanges(voter);
                 StoredData.send(voter.clientPort(), "POST /v1/services/web/confirm");
                 RECORDS.forEach(prefix -> awaitKey(store, prefix));
                 enableAuthentication(store);
@@ -156,7 +156,7 @@ class StoredDataRecorder {
             StoredInstances.assertEffects(voter);
             west.voter.terminate();
             files.putAll(files(directory.resolve(OtherSite.MEMBER)));
-            assertTrue(files.getOrDefault(StoredData.MEMBER + "/" + StoredData.JOURNAL, new byte[0]).length > 0);
+            assertTrue(Files.readAllLines(data.resolve(StoredData.SERVICES)).size() > 1);
             files.put(StoredData.USED_SERVICES, Files.readAllBytes(directory.resolve(StoredData.USED_SERVICES)));
             expected.getJsonObject("pages")
                     .mergeIn(withoutIndexes(voter, EXTERNAL_PAGES))
@@ -164,7 +164,6 @@ class StoredDataRecorder {
             expected.put("localPages", withoutIndexes(voter, LOCAL_PAGES));
             voter.terminate();
             JsonObject merged = new JsonObject(Files.readString(data.resolve(StoredData.SERVICES)));
-            merged.remove("id");
             // The other instances have TTLs that expire before a test.
             merged.getJsonObject("instances").fieldNames().retainAll(List.of(StoredInstances.WARMED_UP));
             expected.put("merged", merged);
@@ -222,8 +221,8 @@ class StoredDataRecorder {
         StoredData.send(voter.clientPort(), "POST /v1/services/db/instances/db-2/override {\"weight\":7}");
     }
 
-    /** With more than 8 services, changes go to the journal. The TTLs are the longest ones, because they keep running. */
-    private static void fillJournal(AgentProcess voter) throws Exception {
+    /** Each change becomes a line of the saved services. The TTLs are the longest ones, because they keep running. */
+    private static void appendChanges(AgentProcess voter) throws Exception {
         put(voter, "/v1/agent/check/register", "{\"Name\":\"disk\",\"TTL\":\"87600h\",\"Status\":\"passing\"}");
         for (String name : List.of("removed", "drained", "a", "b", "c", "d", "e", "f")) {
             put(voter, "/v1/agent/service/register", "{\"Name\":\"" + name + "\",\"Address\":\"127.0.0.1\"}");
