@@ -15,8 +15,8 @@ import org.graalvm.nativeimage.hosted.RuntimeReflection;
 import picocli.CommandLine;
 
 /**
- * Registers what Netty and picocli find by reflection, for each class that the builder reaches. So a new handler, command or option
- * needs no entry in {@code reachability-metadata.json}.
+ * Registers what Netty, picocli and Jackson find by reflection, for each class that the builder reaches. So a new handler, command, option
+ * or field needs no entry in {@code reachability-metadata.json}.
  */
 public final class ReflectionRules implements Feature {
     private final Set<Class<?>> commandParts = ConcurrentHashMap.newKeySet();
@@ -59,6 +59,21 @@ public final class ReflectionRules implements Feature {
                 && (isOfPicocli(type) || Stream.of(type.getDeclaredFields()).anyMatch(ReflectionRules::isOfPicocli))) {
             registerCommandPart(type);
         }
+        if (type.isRecord() && name.startsWith("dev.rollcall.agent.discovery.definition.") && name.endsWith("Form")) {
+            registerForm(type);
+        }
+    }
+
+    private void registerForm(Class<?> type) {
+        RuntimeReflection.register(type);
+        RuntimeReflection.registerAllRecordComponents(type);
+        RuntimeReflection.registerAllDeclaredConstructors(type);
+        RuntimeReflection.register(type.getDeclaredConstructors());
+        RuntimeReflection.register(type.getDeclaredMethods());
+        RuntimeReflection.register(type.getDeclaredFields());
+        Stream.of(type.getDeclaredFields())
+                .flatMap(field -> Stream.of(field.getAnnotations()))
+                .forEach(this::registerNamedClasses);
     }
 
     /** Whether a field updater or {@code Unsafe} may look the field up. */
@@ -91,7 +106,7 @@ public final class ReflectionRules implements Feature {
                 .forEach(this::registerNamedClasses);
     }
 
-    /** Annotations name subcommands, converters and the like. */
+    /** Annotations name subcommands, converters, deserializers and the like. */
     private void registerNamedClasses(Annotation annotation) {
         for (Method member : annotation.annotationType().getDeclaredMethods()) {
             try {

@@ -5,16 +5,16 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.rollcall.registry.platform.settings.ConfigException;
-import dev.rollcall.registry.platform.settings.Values;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +36,7 @@ public sealed interface YamlNode {
     /** The position, e.g. {@code line 3, column 5}. */
     String place();
 
-    /** The text of this scalar, which must not be blank. {@code what} names the node in an error, here and below. */
-    default String asText(String what) throws ConfigException {
-        if (this instanceof Scalar scalar && !scalar.text().isBlank()) {
-            return scalar.text();
-        }
-        throw new ConfigException(place() + ": " + what + " needs a value");
-    }
-
+    /** {@code what} names the node in an error, here and below. */
     default String asTextOrEmpty(String what) throws ConfigException {
         if (this instanceof Scalar scalar) {
             return scalar.text();
@@ -72,43 +65,7 @@ public sealed interface YamlNode {
     record Sequence(List<YamlNode> items, String place) implements YamlNode {}
 
     /** A mapping, in the order written. */
-    record Mapping(Map<String, Entry> entries, String place) implements YamlNode {
-        /**
-         * Refuses unknown keys, and returns the entries that have a value: a key without one means the default. Runs before the check
-         * for missing keys, because a misspelt key causes both errors and this one is the cause.
-         */
-        Mapping known(List<String> known) throws ConfigException {
-            Map<String, Entry> set = new LinkedHashMap<>();
-            for (Entry entry : entries.values()) {
-                // JSON usually has wanAddress for wan-address.
-                String key =
-                        known.contains(entry.key()) ? entry.key() : entry.key().replaceAll("(?<=[a-z])(?=[A-Z])", "-");
-                key = key.equals(entry.key()) ? key : key.toLowerCase(Locale.ROOT);
-                if (!known.contains(key)) {
-                    throw entry.unknown(known);
-                }
-                if (!entry.isEmpty()
-                        && set.put(key, new Entry(key, entry.place(), entry.value(), entry.isTemplate())) != null) {
-                    throw new ConfigException(entry.place() + ": '" + key + "' is given twice");
-                }
-            }
-            return new Mapping(set, place);
-        }
-
-        /** The entries below a key; none if the key is missing. */
-        Collection<Entry> entriesOf(String key) throws ConfigException {
-            Entry entry = entries.get(key);
-            return entry == null
-                    ? List.of()
-                    : entry.value().asMapping(key).entries.values();
-        }
-
-        /** The parsed value of a key, or the default if the key is missing. */
-        public <T> T value(String key, T defaultValue, Values.Reader<T> reader) throws ConfigException {
-            Entry entry = entries.get(key);
-            return entry == null ? defaultValue : entry.read(reader);
-        }
-    }
+    record Mapping(Map<String, Entry> entries, String place) implements YamlNode {}
 
     /**
      * One entry of a mapping, with the position of its key.
@@ -125,10 +82,6 @@ public sealed interface YamlNode {
             return value instanceof Scalar scalar && scalar.text().isBlank();
         }
 
-        public String text() throws ConfigException {
-            return value.asText(key);
-        }
-
         /** The items of a list, or the one value. */
         public List<String> texts() throws ConfigException {
             List<String> texts = new ArrayList<>();
@@ -136,15 +89,6 @@ public sealed interface YamlNode {
                 texts.add(item.asTextOrEmpty(key));
             }
             return texts;
-        }
-
-        public <T> T read(Values.Reader<T> reader) throws ConfigException {
-            String text = text();
-            try {
-                return reader.read(text);
-            } catch (ConfigException e) {
-                throw new ConfigException(value.place() + ": " + key + ": " + e.line());
-            }
         }
     }
 
@@ -165,6 +109,21 @@ public sealed interface YamlNode {
             throw new ConfigException("the body is empty: send at least {\"port\":8080}");
         }
         return root.asMapping("the body");
+    }
+
+    /** Converts an object that has no text. All its parts have the same place. */
+    static Mapping of(JsonObject json, String place) {
+        Map<String, Entry> entries = new LinkedHashMap<>();
+        json.forEach(field ->
+                entries.put(field.getKey(), new Entry(field.getKey(), place, ofValue(field.getValue(), place), false)));
+        return new Mapping(entries, place);
+    }
+
+    private static YamlNode ofValue(@Nullable Object value, String place) {
+        if (value instanceof JsonArray list) {
+            return new Sequence(list.stream().map(item -> ofValue(item, place)).toList(), place);
+        }
+        return value instanceof JsonObject json ? of(json, place) : new Scalar(Objects.toString(value, ""), place);
     }
 
     /** Converts the nodes of SnakeYAML and the tokens of Jackson. */

@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -63,5 +65,77 @@ class RequestEntryTest {
         String message = String.valueOf(
                 assertThrows(InvalidServiceException.class, () -> read(body)).getMessage());
         assertTrue(message.contains(text), message);
+    }
+
+    @Test
+    void keysHaveTwoSpellingsUnlessTheyBelongToTheUser() {
+        ServiceDefinition service = read("{port: 80, warmUp: 1m, meta: {warmUp: 1.10, warm-up: no, empty: }}");
+
+        assertEquals(read("{port: 80, warm-up: 60, meta: {warmUp: '1.10', warm-up: 'no', empty: ''}}"), service);
+        assertEquals(Map.of("warmUp", "1.10", "warm-up", "no", "empty", ""), service.meta());
+        refused("{port: 80, warmUp: 1m, warm-up: 2m}", "column 24: 'warm-up' is given twice");
+        refused("{Port: 80}", "unknown key 'Port'");
+    }
+
+    @Test
+    void valuesOfTheWrongShapeNameTheirPlaceAndNoSecret() {
+        refused("{port: 80, tags: a}", "line 1, column 18: tags must be a list");
+        refused("{port: 80, tags: [a, ' ']}", "line 1, column 22: a tag needs a value");
+        refused("{port: 80, tags: [[a]]}", "line 1, column 19: an item of tags needs a plain value");
+        refused("{port: 80, meta: [a]}", "line 1, column 18: meta must be a mapping");
+        refused("{port: 80, meta: {a: {b: c}}}", "line 1, column 22: a needs a plain value");
+        refused("{port: 80, weight: [1]}", "line 1, column 20: weight needs a value");
+        refused("{ports: {a: 0}}", "line 1, column 13: a: '0' is not a whole number");
+        refused("{port: 80, checks: {tcp: ':1'}}", "line 1, column 20: checks must be a list");
+        refused("{port: 80, checks: [null]}", "line 1, column 21: an item of checks must be a mapping");
+        refused("{port: 80, checks: [{tcp: ':1', tag: }]}", "tag needs a value");
+        refused("{port: 80, checks: [{command: 'a \"b'}]}", "line 1, column 31: command: a quote is not closed");
+        refused("port: 80\nchecks:\n- ttl: 1s\n- ttl: 1s\n  rise: 1", "line 5, column 9: 'rise' does not apply");
+        assertEquals(
+                "line 1, column 50: headers must be a mapping of keys to values",
+                assertThrows(
+                                InvalidServiceException.class,
+                                () -> read("{port: 80, checks: [{http: 'http://a/', headers: secret}]}"))
+                        .getMessage());
+    }
+
+    /** Whatever value stands at whatever key, the result is a definition or a message with a place. */
+    @Test
+    void everyShapeAtEveryKeyIsReadOrRefused() {
+        List<String> values = List.of(
+                "",
+                "null",
+                "' '",
+                "x",
+                "1",
+                "[]",
+                "{}",
+                "[x]",
+                "[[x]]",
+                "[{}]",
+                "[null]",
+                "{a: b}",
+                "{a: [b]}",
+                "{a: [[b]]}",
+                "{a: {}}",
+                "{a: }");
+        Map<Class<?>, List<String>> forms = Map.of(
+                ServiceForm.class, List.of("{ports: {a: 1}, %s: %s}", "{port: 1, %s: %s}"),
+                CheckForm.class,
+                        List.of("{port: 1, checks: [{%s: %s}]}", "{port: 1, checks: [{http: 'https://a/', %s: %s}]}"));
+        forms.forEach((type, bodies) -> {
+            for (RecordComponent key : type.getRecordComponents()) {
+                bodies.forEach(form -> values.forEach(value -> {
+                    try {
+                        assertEquals(
+                                "w1", read(form.formatted(key.getName(), value)).id());
+                    } catch (InvalidServiceException refused) {
+                        assertTrue(
+                                String.valueOf(refused.getMessage()).startsWith("line 1, column "),
+                                refused::getMessage);
+                    }
+                }));
+            }
+        });
     }
 }

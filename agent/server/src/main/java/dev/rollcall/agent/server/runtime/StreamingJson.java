@@ -10,8 +10,8 @@ import io.vertx.core.spi.json.JsonCodec;
 import java.io.IOException;
 
 /**
- * Makes Vert.x use Jackson's streaming parser. Otherwise it would select jackson-databind, a dependency of the YAML parser,
- * and load some hundred unneeded classes on an event loop during the first response.
+ * Makes Vert.x use Jackson's streaming parser. Otherwise it would select jackson-databind, which only definitions need,
+ * and load some hundred classes on an event loop during the first response.
  */
 public final class StreamingJson implements JsonFactory {
     @Override
