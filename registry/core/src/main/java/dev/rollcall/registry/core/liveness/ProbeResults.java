@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class ProbeResults {
     private final Map<Key, Endpoint> endpoints = new HashMap<>();
 
+    /** Whether any probe of the service has succeeded. */
+    private boolean reachedAny;
+
     /** The record of another run of the agent begins without results. */
     private record Key(String hostPort, AgentIdentity agent) {
         Key(ServiceInstance instance) {
@@ -73,6 +76,11 @@ final class ProbeResults {
         return endpoints.values().stream().anyMatch(endpoint -> endpoint.finding == Evidence.Finding.REACHED);
     }
 
+    /** Whether the probes have failed even for an instance that lives, and have succeeded for none. A firewall has that effect. */
+    boolean areRefutedBy(ServiceInstance living) {
+        return !reachedAny && of(living).hasFailed();
+    }
+
     void forget(ServiceInstance instance) {
         endpoints.remove(new Key(instance));
     }
@@ -89,6 +97,7 @@ final class ProbeResults {
      * @param confirmed the number of the other endpoints of the service
      */
     boolean update(List<ServiceInstance> unconfirmed, int confirmed, Probed probed) {
+        reachedAny |= probed.reachesOthers();
         boolean changed =
                 endpoints.keySet().retainAll(unconfirmed.stream().map(Key::new).collect(Collectors.toSet()));
         List<Endpoint> reopened = new ArrayList<>();

@@ -200,6 +200,11 @@ public final class UnconfirmedRecords {
             ofTable = next;
         }
         missing.forEach((service, byId) -> {
+            byId.forEach((id, notice) -> {
+                if (notice.untilMs() <= nowMs) {
+                    agentReturned(stored.instance(service, id), notice.agent());
+                }
+            });
             int before = byId.size();
             if (byId.values().removeIf(notice -> notice.untilMs() <= nowMs)) {
                 missingCount -= before - byId.size();
@@ -207,6 +212,14 @@ public final class UnconfirmedRecords {
             }
         });
         missing.values().removeIf(Map::isEmpty);
+    }
+
+    /** Otherwise the first agent that returns would take the traffic of all instances whose agents are still missing. */
+    private void agentReturned(@Nullable ServiceInstance instance, AgentIdentity agent) {
+        if (instance != null && instance.agent().equals(agent) && ofTable == Evidence.Reason.NONE) {
+            results.computeIfPresent(
+                    instance.service(), (service, probed) -> probed.areRefutedBy(instance) ? null : probed);
+        }
     }
 
     /**

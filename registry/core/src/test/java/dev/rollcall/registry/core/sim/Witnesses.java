@@ -135,6 +135,8 @@ final class Witnesses {
             }
             recover();
         }
+        returnOneByOne();
+        recover();
         freezeSuspects(servers.get(random.nextInt(servers.size())));
         recover();
         guessAddress(servers.get(random.nextInt(servers.size())));
@@ -243,6 +245,20 @@ final class Witnesses {
         events.run(3_000 + SLACK_MS);
         site.nodes.forEach(node -> require(!listed(node).contains(server.id), node, "still lists " + server.id));
         site.handedOver.clear();
+    }
+
+    /** Invariant: if all agents are missing at once, the first that returns takes no traffic from the others, also behind a firewall. */
+    private void returnOneByOne() {
+        trace("all agents are missing, and return one by one");
+        servers.forEach(server -> {
+            server.renewedMs = events.nowMs();
+            server.loseAgent(true);
+        });
+        events.run(TTL_MS / 2);
+        for (Server server : servers) {
+            server.agentRuns = true;
+            events.run(random.nextLong(500));
+        }
     }
 
     private void loseAgentAlone(Server server) {

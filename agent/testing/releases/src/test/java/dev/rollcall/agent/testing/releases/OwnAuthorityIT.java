@@ -134,7 +134,8 @@ class OwnAuthorityIT extends OnLan {
     private static SteadyCalls lookups(LanHost app) {
         return new SteadyCalls(() -> {
             if (!app.addresses("web").contains(app.address())) {
-                throw new IOException(app.name() + " does not list its instance");
+                throw new IOException(app.name() + " does not list its instance; its log:\n"
+                        + app.agent().log());
             }
             return true;
         });
