@@ -23,7 +23,7 @@ class Node:
     spring: bool = False  # that instance is a Spring application, which registers itself
     http_check: bool = False  # instead of the default TCP check
     command_check: bool = False  # a command asks for the same URL, so the agent does not know what the port speaks
-    greets: bool = False  # the instance speaks first if its client does not, as OpenSSH and MySQL do
+    speaks_first: bool = False  # the instance speaks first if its client does not, as OpenSSH and MySQL do
     unchecked: bool = False  # the instance has no check at all
     work_seconds: float = 0  # of each request; with it, the instance has one worker and an accept queue of 100
     joins_later: bool = False  # the disaster starts its instance

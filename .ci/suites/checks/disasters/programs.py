@@ -9,7 +9,7 @@ seconds in the file "deadline".
 
 An instance responds with 500 while its directory has the file "failing". For /health, that file is "unhealthy". If the file
 "work" exists at its start, it has one worker, and each request except /health takes the seconds in that file. With the file
-"greets", a client that sends nothing gets the greeting of SSH.
+"banner", a client that sends nothing gets the banner of SSH.
 """
 
 import http.server
@@ -29,7 +29,7 @@ def serve(port: int, respond: Callable[[str, str], tuple[int, str]], one_worker:
         protocol_version = "HTTP/1.1"
 
         def handle(self) -> None:
-            if os.path.exists("greets") and not select.select([self.connection], [], [], 0.1)[0]:
+            if os.path.exists("banner") and not select.select([self.connection], [], [], 0.1)[0]:
                 self.wfile.write(b"SSH-2.0-Drill\r\n")
             super().handle()
 

@@ -274,7 +274,7 @@ WITNESSES = [
              lambda stage: stage.freeze(A.name, C.name), {B.name}, seconds=TTL + 5, control=Control.ANY, window=25),
     list_row("agents-command", "only the agents of these two are killed", small(command_check=True),
              lambda stage: stage.kill(A.name, C.name, programs=("agent",)), set(ABC), seconds=TTL + 1, control=Control.ANY, window=25),
-    list_row("frozen-greeting", "these two greet as OpenSSH does, and freeze as suspects", small(command_check=True, greets=True),
+    list_row("frozen-banner", "these two speak first as OpenSSH does, and freeze as suspects", small(command_check=True, speaks_first=True),
              freeze_suspects, {B.name}, seconds=AT_ONCE, control=Control.ANY, window=25),
     list_row("4-http", "row 4 with HTTP checks †", Layout([*THREE_CHECKED.nodes, W1, W2], (FAILOVER,)),
              lambda stage: stage.freeze(*ABC), WEST, seconds=8, control=Control.ANY, window=25),

@@ -52,8 +52,8 @@ class Stage:
         host = self.network.hosts[node.name]
         python, protocols = (GRPC_PYTHON, ["grpc"]) if "grpc" in self.loads else (sys.executable, [])
         (host.directory / "work").write_text(str(node.work_seconds))
-        if node.greets:
-            self.make(node.name, "greets")
+        if node.speaks_first:
+            self.make(node.name, "banner")
         if node.spring:
             host.start("instance", *applications.service(node.name))
         else:
@@ -112,7 +112,7 @@ class Stage:
             host.freeze(*programs)
 
     def make(self, name: str, state: str) -> None:
-        """Makes an instance "failing" or "unhealthy", or one that "greets"; see programs.py."""
+        """Makes an instance "failing" or "unhealthy", or gives it a "banner"; see programs.py."""
         (self.network.hosts[name].directory / state).touch()
 
     def fail_checks(self, *names: str, seconds: float) -> None:

@@ -72,8 +72,8 @@ final class SimulatedSite {
     /** What a request to an instance gets although its port is open, by {@code host:port}: it is frozen, or dead behind a proxy. */
     final Map<String, CheckResult.Outcome> deadBehindPort = new HashMap<>();
 
-    /** Whether the instances send a greeting of their own protocol, as MySQL does. */
-    boolean greets;
+    /** Whether the instances send a banner of their own protocol, as MySQL does. */
+    boolean speaksFirst;
 
     /** That of the records that are written from now on. */
     PortProtocol speaks = PortProtocol.NONE;
@@ -142,7 +142,7 @@ final class SimulatedSite {
                                 ? CheckResult.Outcome.REFUSED
                                 : connectTo(address.toString());
                         boolean asks = open == CheckResult.Outcome.PASS && protocol != PortProtocol.NONE;
-                        CheckResult.Outcome response = greets ? CheckResult.Outcome.WARN : open;
+                        CheckResult.Outcome response = speaksFirst ? CheckResult.Outcome.WARN : open;
                         CheckResult.Outcome outcome = blocked != null
                                 ? blocked
                                 : asks ? deadBehindPort.getOrDefault(address.toString(), response) : open;

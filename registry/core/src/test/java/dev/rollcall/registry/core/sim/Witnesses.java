@@ -106,7 +106,7 @@ final class Witnesses {
         this.blocked = site.new Node(false);
         this.idle = site.new Node(true);
         site.speaks = seed % 3 == 0 ? PortProtocol.UNKNOWN : PortProtocol.HTTP;
-        site.greets = seed % 6 == 0;
+        site.speaksFirst = seed % 6 == 0;
         blocked.blocked = random.nextBoolean() ? Outcome.FAIL : Outcome.REFUSED;
         this.protectBelow = List.of(0, 50, 100).get(random.nextInt(3));
         site.store.keys.put(
