@@ -8,10 +8,10 @@ import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -35,6 +35,9 @@ public final class Prober {
 
     private static final int MAX_FOREIGN = 10_000;
 
+    /** MySQL locks a host out after 100. */
+    private static final int MAX_FAILED_LOGINS = 80;
+
     private final EventLoop loop;
     private final Function<EventLoop, Probes> newProbes;
     private final double phase;
@@ -42,8 +45,8 @@ public final class Prober {
     private final Lane ordinary = new Lane();
     private final Lane background = new Lane();
 
-    /** The ports that have responded in another protocol than expected. MySQL and OpenSSH lock out a host that keeps connecting. */
-    private final Set<HostPort> foreign = new HashSet<>();
+    /** How often each port has responded in another protocol than expected. MySQL and OpenSSH count each time as a failed login. */
+    private final Map<HostPort, Integer> foreign = new HashMap<>();
 
     private @Nullable Probes probes;
     private long watches;
@@ -79,7 +82,18 @@ public final class Prober {
 
     /** Whether a target gets only the beginning of a handshake instead of the probe that it asks for. */
     boolean spares(Target target) {
-        return target.protocol() != PortProtocol.NONE && foreign.contains(target.address());
+        return target.protocol() != PortProtocol.NONE && foreign.containsKey(target.address());
+    }
+
+    /**
+     * Returns up to how many failed logins a probe of a watch may cause. Only a whole connection tells a process from its proxy, so a watch
+     * that asks just for that gets a few, at doubling pauses. Half of them are left for the first probes of later watches.
+     */
+    private static int loginsFor(PortProtocol protocol, long sequence) {
+        if (protocol != PortProtocol.TCP || sequence == 2 || Long.bitCount(sequence) > 1) {
+            return 1;
+        }
+        return sequence == 1 ? MAX_FAILED_LOGINS : MAX_FAILED_LOGINS / 2;
     }
 
     /** Releases the sockets. The owners of watches close those. */
@@ -90,26 +104,32 @@ public final class Prober {
         probes = null;
     }
 
-    private Future<Outcome> probe(Target target) {
+    private Future<Outcome> probe(Target target, long sequence) {
         if (probes == null) {
             probes = newProbes.apply(loop);
         }
         HostPort address = target.address();
+        boolean isSpared = foreign.getOrDefault(address, 0) >= loginsFor(target.protocol(), sequence);
         try {
-            return probes.ofPort(address, spares(target) ? PortProtocol.NONE : target.protocol())
+            return probes.ofPort(address, isSpared ? PortProtocol.NONE : target.protocol())
                     .run()
-                    .map(result -> result.outcome() == Outcome.WARN ? noteForeign(address) : result.outcome());
+                    .map(result -> note(address, result.outcome()));
         } catch (InvalidServiceException unusable) {
             return Future.succeededFuture(Outcome.INCONCLUSIVE);
         }
     }
 
-    private Outcome noteForeign(HostPort address) {
-        if (foreign.size() >= MAX_FOREIGN) {
-            foreign.clear();
+    private Outcome note(HostPort address, Outcome outcome) {
+        if (outcome == Outcome.DROPPED) {
+            foreign.remove(address);
+        } else if (outcome == Outcome.WARN) {
+            if (foreign.size() >= MAX_FOREIGN) {
+                foreign.clear();
+            }
+            foreign.merge(address, 1, Integer::sum);
+            return Outcome.PASS;
         }
-        foreign.add(address);
-        return Outcome.PASS;
+        return outcome;
     }
 
     /** The probes of one port for one listener. */
@@ -160,7 +180,7 @@ public final class Prober {
             long sequence = ++started;
             running++;
             of.running++;
-            probe(target).onSuccess(outcome -> {
+            probe(target, sequence).onSuccess(outcome -> {
                 running--;
                 of.running--;
                 of.runLater();

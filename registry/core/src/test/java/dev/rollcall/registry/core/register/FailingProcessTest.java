@@ -118,6 +118,40 @@ class FailingProcessTest {
         assertEquals(OPEN, after(ofSeconds(2)));
     }
 
+    @Test
+    void serverThatSpeaksFirstLeavesWhenItDiesBehindAProxy() {
+        protect();
+        register(web(80, DATABASE));
+        cluster.speaksFirst = true;
+        failWithOpenPort();
+        cluster.proxyAccepts = true;
+        assertEquals(CLOSED, after(ofSeconds(7)), "it has died while it was kept");
+        assertEquals(CLOSED, after(ofSeconds(60)));
+
+        cluster.proxyAccepts = false;
+        failWithOpenPort();
+        probesFind(Outcome.PASS, Outcome.PASS);
+        assertEquals("passing", after(ofSeconds(5)));
+        cluster.proxyAccepts = true;
+        probesFind(Outcome.FAIL, Outcome.PASS);
+        assertEquals(CLOSED, after(ofSeconds(7)), "its death has made the check fail");
+    }
+
+    @Test
+    void serverThatSpeaksFirstIsKeptWithFewerFailedLoginsThanMysqlAllows() {
+        protect();
+        register(web(80, DATABASE));
+        cluster.speaksFirst = true;
+        failWithOpenPort();
+        assertEquals(OPEN, after(Duration.ofHours(1)));
+        assertEquals(10, cluster.failedLogins);
+
+        for (int failure = 0; failure < 100; failure++) {
+            failWithOpenPort();
+        }
+        assertEquals(80, cluster.failedLogins);
+    }
+
     private void protect() {
         cluster.store.put(
                 ServiceRules.key("web"),

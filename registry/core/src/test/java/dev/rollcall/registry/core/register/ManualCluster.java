@@ -63,6 +63,10 @@ public final class ManualCluster implements AutoCloseable {
     Probe portProbe;
     /** Whether a port is that of a proxy whose process is gone. */
     boolean proxyAccepts;
+    /** Whether a process sends a banner, and counts each connection that ends after it, as MySQL does. */
+    boolean speaksFirst;
+
+    int failedLogins;
 
     /** Of the agents that start from now on. */
     Duration drainDelay = Duration.ZERO;
@@ -105,6 +109,10 @@ public final class ManualCluster implements AutoCloseable {
                         probes++;
                         if (protocol == PortProtocol.TCP && proxyAccepts) {
                             return Future.succeededFuture(new CheckResult(Outcome.DROPPED, "closed"));
+                        }
+                        if (protocol == PortProtocol.TCP && speaksFirst) {
+                            failedLogins++;
+                            return Future.succeededFuture(new CheckResult(Outcome.WARN, "banner"));
                         }
                         return portProbe == null ? Future.succeededFuture(probeResult) : portProbe.run();
                     };
