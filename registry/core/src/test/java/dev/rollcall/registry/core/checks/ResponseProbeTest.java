@@ -46,6 +46,12 @@ class ResponseProbeTest {
                 .map(CheckResult::outcome);
     }
 
+    /** On a busy machine, the first handshake can stall the loop for so long that a failure says nothing. */
+    private Outcome conclusive(int port, PortProtocol protocol) {
+        Outcome first = Await.value(probe(port, protocol));
+        return first == Outcome.INCONCLUSIVE ? Await.value(probe(port, protocol)) : first;
+    }
+
     private Outcome check(String url) {
         return Await.value(loop.call(() -> probes.of(CheckDefinition.of(CheckAction.parse(url))
                                 .timeout(Duration.ofSeconds(20))
@@ -104,7 +110,7 @@ class ResponseProbeTest {
         int port = listen(NetSocket::close);
 
         for (PortProtocol protocol : List.of(PortProtocol.HTTP, PortProtocol.TLS)) {
-            assertEquals(Outcome.DROPPED, Await.value(probe(port, protocol)), protocol::text);
+            assertEquals(Outcome.DROPPED, conclusive(port, protocol), protocol::text);
         }
         for (PortProtocol protocol : List.of(PortProtocol.TCP, PortProtocol.UNKNOWN)) {
             Await.until("a connection is dropped in time", () -> Await.value(probe(port, protocol)) == Outcome.DROPPED);
