@@ -16,6 +16,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Probes ports again and again, for everyone in an agent who wants to know whether a process is behind one. It decides nothing. Confined to
@@ -27,6 +29,7 @@ public final class Prober {
     public static final long INTERVAL_MS = 2_500;
     static final int MAX_RUNNING = 64;
 
+    private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
     private static final long WINDOW_MS = 100;
     private static final int MAX_STARTS_PER_WINDOW = 20;
 
@@ -35,7 +38,7 @@ public final class Prober {
 
     private static final int MAX_FOREIGN = 10_000;
 
-    /** MySQL locks a host out after 100. */
+    /** MySQL locks a host out after 100. From this number on, a port counts as a proxy without a process. */
     private static final int MAX_FAILED_LOGINS = 80;
 
     private final EventLoop loop;
@@ -85,15 +88,9 @@ public final class Prober {
         return target.protocol() != PortProtocol.NONE && foreign.containsKey(target.address());
     }
 
-    /**
-     * Returns up to how many failed logins a probe of a watch may cause. Only a whole connection tells a process from its proxy, so a watch
-     * that asks just for that gets a few, at doubling pauses. Half of them are left for the first probes of later watches.
-     */
-    private static int loginsFor(PortProtocol protocol, long sequence) {
-        if (protocol != PortProtocol.TCP || sequence == 2 || Long.bitCount(sequence) > 1) {
-            return 1;
-        }
-        return sequence == 1 ? MAX_FAILED_LOGINS : MAX_FAILED_LOGINS / 2;
+    /** Only a whole connection tells a process from its proxy. So a watch that asks just for that gets one at doubling pauses. */
+    private static boolean isWorthALogin(PortProtocol protocol, long sequence) {
+        return protocol == PortProtocol.TCP && sequence != 2 && Long.bitCount(sequence) == 1;
     }
 
     /** Releases the sockets. The owners of watches close those. */
@@ -109,7 +106,10 @@ public final class Prober {
             probes = newProbes.apply(loop);
         }
         HostPort address = target.address();
-        boolean isSpared = foreign.getOrDefault(address, 0) >= loginsFor(target.protocol(), sequence);
+        if (target.protocol() == PortProtocol.TCP && foreign.getOrDefault(address, 0) >= MAX_FAILED_LOGINS) {
+            return Future.succeededFuture(Outcome.DROPPED);
+        }
+        boolean isSpared = spares(target) && !isWorthALogin(target.protocol(), sequence);
         try {
             return probes.ofPort(address, isSpared ? PortProtocol.NONE : target.protocol())
                     .run()
@@ -126,7 +126,12 @@ public final class Prober {
             if (foreign.size() >= MAX_FOREIGN) {
                 foreign.clear();
             }
-            foreign.merge(address, 1, Integer::sum);
+            if (foreign.merge(address, 1, Integer::sum) == MAX_FAILED_LOGINS) {
+                LOG.warn(
+                        "the rule protect does not keep {} until this agent restarts: its server has counted {} probes as failed logins",
+                        address,
+                        MAX_FAILED_LOGINS);
+            }
             return Outcome.PASS;
         }
         return outcome;

@@ -147,9 +147,33 @@ class FailingProcessTest {
         assertEquals(10, cluster.failedLogins);
 
         for (int failure = 0; failure < 100; failure++) {
-            failWithOpenPort();
+            recoverAndFail();
         }
         assertEquals(80, cluster.failedLogins);
+        assertEquals(CLOSED, after(ofSeconds(1)), "nothing tells it from a proxy any more");
+    }
+
+    @Test
+    void noNumberOfEarlierFailuresHidesADeathBehindAProxy() {
+        protect();
+        cluster.speaksFirst = true;
+        for (int earlier = 1; earlier < 100; earlier += 7) {
+            cluster.proxyAccepts = false;
+            probesFind(Outcome.PASS, Outcome.PASS);
+            register(web(earlier, DATABASE));
+            for (int failure = 0; failure < earlier; failure++) {
+                recoverAndFail();
+            }
+            cluster.proxyAccepts = true;
+            assertEquals(CLOSED, after(ofSeconds(10)), "after failure " + earlier);
+        }
+    }
+
+    private void recoverAndFail() {
+        probesFind(Outcome.PASS, Outcome.PASS);
+        assertEquals("passing", after(ofSeconds(5)));
+        probesFind(Outcome.FAIL, Outcome.PASS);
+        after(ofSeconds(7));
     }
 
     private void protect() {
