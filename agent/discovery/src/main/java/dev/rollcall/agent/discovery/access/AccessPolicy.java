@@ -32,7 +32,7 @@ public record AccessPolicy(
     }
 
     /** Whether a request comes from one of the {@link #anonymous} hosts. Header names are in lower case. */
-    public boolean trusts(boolean local, Predicate<String> hasHeader) {
+    public boolean trusts(boolean local, Predicate<CharSequence> hasHeader) {
         return anonymous == Hosts.LOCAL ? local && !RelayHeaders.isRelayed(hasHeader) : anonymous == Hosts.ALL;
     }
 }

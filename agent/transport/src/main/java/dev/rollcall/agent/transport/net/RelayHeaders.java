@@ -1,20 +1,24 @@
 package dev.rollcall.agent.transport.net;
 
+import io.netty.util.AsciiString;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The headers of proxies and of health checks, which connect from this host for another caller. */
 public final class RelayHeaders {
     /** Envoy sends only {@code x-forwarded-proto} unless it is configured otherwise. */
-    private static final List<String> NAMES = List.of(
-            "forwarded",
-            "via",
-            "x-forwarded-for",
-            "x-forwarded-host",
-            "x-forwarded-proto",
-            "x-real-ip",
-            "x-rollcall-check");
+    private static final List<AsciiString> NAMES = Stream.of(
+                    "forwarded",
+                    "via",
+                    "x-forwarded-for",
+                    "x-forwarded-host",
+                    "x-forwarded-proto",
+                    "x-real-ip",
+                    "x-rollcall-check")
+            .map(AsciiString::cached)
+            .toList();
 
     private RelayHeaders() {}
 
@@ -23,7 +27,7 @@ public final class RelayHeaders {
      *
      * @param hasHeader gets names in lower case
      */
-    public static boolean isRelayed(Predicate<String> hasHeader) {
+    public static boolean isRelayed(Predicate<CharSequence> hasHeader) {
         for (int i = 0; i < NAMES.size(); i++) {
             if (hasHeader.test(NAMES.get(i))) {
                 return true;
@@ -38,10 +42,10 @@ public final class RelayHeaders {
      *
      * @param headers returns the values of a name in lower case
      */
-    public static Predicate<String> withoutEnvoysOwn(Function<String, List<CharSequence>> headers) {
+    public static Predicate<CharSequence> withoutEnvoysOwn(Function<CharSequence, List<CharSequence>> headers) {
         return name -> {
             List<CharSequence> values = headers.apply(name);
-            boolean own = name.equals("x-forwarded-for")
+            boolean own = "x-forwarded-for".contentEquals(name)
                     && values.size() == 1
                     && !headers.apply("x-envoy-internal").isEmpty()
                     && HostAddress.isAssigned(values.get(0).toString());

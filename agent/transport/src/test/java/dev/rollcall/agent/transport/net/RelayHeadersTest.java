@@ -22,6 +22,7 @@ class RelayHeadersTest {
                 Map.of("x-forwarded-for", List.of(forwardedFor), other, List.of("true"));
         assertEquals(
                 relayed,
-                RelayHeaders.isRelayed(RelayHeaders.withoutEnvoysOwn(name -> headers.getOrDefault(name, List.of()))));
+                RelayHeaders.isRelayed(
+                        RelayHeaders.withoutEnvoysOwn(name -> headers.getOrDefault(name.toString(), List.of()))));
     }
 }

@@ -72,7 +72,7 @@ public final class ApiRequest {
                 .filter(host -> !host.equals(connection.localAddress().hostAddress()));
     }
 
-    public boolean hasHeader(String name) {
+    public boolean hasHeader(CharSequence name) {
         return context.request().headers().contains(name);
     }
 
