@@ -10,12 +10,15 @@ import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.core.store.KeyValue.TxnResult;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.model.InstanceRecord;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,14 +51,19 @@ final class InstanceKeys implements KeyMirror.Listener {
     /** A key with its value at a revision. */
     static final class TrackedKey {
         private final String key;
+
+        /** Returns what is held of a value. It has to tell values apart. */
+        private final UnaryOperator<String> held;
+
         private long asOfRevision;
         private @Nullable Pair pair;
 
         /** The last change that the watch of a lease has delivered since a list began. It may be newer than the list. */
         private @Nullable Change duringList;
 
-        private TrackedKey(String key) {
+        private TrackedKey(String key, UnaryOperator<String> held) {
             this.key = key;
+            this.held = held;
         }
 
         String key() {
@@ -75,7 +83,7 @@ final class InstanceKeys implements KeyMirror.Listener {
         /** Adds a put or the deletion of this key, unless it would change nothing. */
         void addWrite(List<Op> writes, Op write) {
             boolean differs = write instanceof Put put
-                    ? pair == null || !pair.value().equals(put.value()) || pair.lease() != put.lease()
+                    ? pair == null || !pair.value().equals(held.apply(put.value())) || pair.lease() != put.lease()
                     : pair != null;
             if (differs) {
                 writes.add(write);
@@ -108,15 +116,29 @@ final class InstanceKeys implements KeyMirror.Listener {
 
         private void set(long revision, @Nullable Pair newPair) {
             asOfRevision = revision;
-            pair = newPair;
+            pair = newPair == null
+                    ? null
+                    : new Pair(
+                            key,
+                            held.apply(newPair.value()),
+                            newPair.createRevision(),
+                            newPair.modRevision(),
+                            newPair.lease());
         }
     }
 
     InstanceKeys(OwnedInstance.Shared shared, String service, String id, InstanceReconciler reconciler) {
         this.shared = shared;
         this.reconciler = reconciler;
-        this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id));
-        this.endpoint = new TrackedKey(InstanceRecord.endpointKey(service, id));
+        this.instance = new TrackedKey(InstanceRecord.instanceKey(service, id), UnaryOperator.identity());
+        this.endpoint = new TrackedKey(InstanceRecord.endpointKey(service, id), InstanceKeys::checksumsOf);
+    }
+
+    /** The value of an endpoint key is only compared, and would be a third of the memory of a large registration. */
+    private static String checksumsOf(String value) {
+        CRC32 checksum = new CRC32();
+        checksum.update(value.getBytes(StandardCharsets.UTF_8));
+        return checksum.getValue() + "/" + value.hashCode();
     }
 
     TrackedKey instance() {
@@ -179,8 +201,8 @@ final class InstanceKeys implements KeyMirror.Listener {
             previousKeys.removeIf(
                     trackedKey -> trackedKey.key.equals(instanceKey) || trackedKey.key.equals(endpointKey));
         }
-        instance = new TrackedKey(instanceKey);
-        endpoint = new TrackedKey(endpointKey);
+        instance = new TrackedKey(instanceKey, UnaryOperator.identity());
+        endpoint = new TrackedKey(endpointKey, InstanceKeys::checksumsOf);
         knowledge = Knowledge.NONE;
         if (started) {
             refresh();
