@@ -82,9 +82,11 @@ class AllSharesIT {
 
     @AfterEach
     void stop() throws Exception {
+        boolean survived = agent.isAlive();
         for (AutoCloseable each : opened) {
             each.close();
         }
+        assertTrue(survived, agent::log);
     }
 
     @Test
