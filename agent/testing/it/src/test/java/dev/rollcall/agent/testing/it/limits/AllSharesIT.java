@@ -82,7 +82,7 @@ class AllSharesIT {
 
     @AfterEach
     void stop() throws Exception {
-        boolean survived = agent.isAlive();
+        boolean survived = agent.alive();
         for (AutoCloseable each : opened) {
             each.close();
         }
