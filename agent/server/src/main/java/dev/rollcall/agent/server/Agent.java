@@ -15,6 +15,7 @@ import dev.rollcall.agent.server.identity.Joining;
 import dev.rollcall.agent.server.identity.Renewals;
 import dev.rollcall.agent.server.identity.Strangers;
 import dev.rollcall.agent.server.join.ClusterDiscovery;
+import dev.rollcall.agent.server.join.SidecarMembers;
 import dev.rollcall.agent.server.log.MonitorRoute;
 import dev.rollcall.agent.server.log.ProcessLog;
 import dev.rollcall.agent.server.reload.CertificateRefresh;
@@ -365,7 +366,8 @@ public final class Agent {
         GrpcMetrics calls = new GrpcMetrics(metrics);
         int maxBytes = config.limits().maxRequestBytes();
         Backend observed = discovery.gate().storeRefusals().noteFailures(role.backend());
-        GatewayRoutes gateway = new GatewayRoutes(HostCalls.of(config, observed), maxBytes, calls, connections);
+        GatewayRoutes gateway = new GatewayRoutes(
+                new SidecarMembers(HostCalls.of(config, observed), role::holdsStore), maxBytes, calls, connections);
         metrics.gauge("rollcall_gateway_bytes", gateway::heldBytes)
                 .help("Memory of requests and responses of etcd's JSON gateway, without those of streams.");
         DiagnosticsRoutes diagnostics =
@@ -376,7 +378,8 @@ public final class Agent {
         httpHandler = request -> routers.get().handle(request);
         lookups = guard(created).guard(discovery.directRoute(), config.hostNames());
         probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
-        Backend guarded = HostCalls.of(config, discovery.guard(role.forCallers()));
+        Backend guarded =
+                new SidecarMembers(HostCalls.of(config, discovery.guard(role.forCallers())), role::holdsStore);
         gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, services -> {
             discovery.addServices(services);
             strangers(created).guard(services);

@@ -80,6 +80,8 @@ final class GrpcCall {
         }
         if (client.options.forwarding()) {
             request.putHeader(CallContext.FORWARDED_KEY, "*/*");
+        } else {
+            request.putHeader("user-agent", CallContext.USER_AGENT);
         }
         if (context.token() != null) {
             request.putHeader(CallContext.TOKEN_KEY, context.token());

@@ -13,4 +13,9 @@ public interface Backend {
 
     /** Opens a bidirectional stream. */
     StreamCall open(EtcdMethod method, CallContext context, StreamSink sink);
+
+    /** Returns the backend that lists the members for a program on this host, which has connected to this URL. */
+    default Backend reachedAt(String url) {
+        return this;
+    }
 }

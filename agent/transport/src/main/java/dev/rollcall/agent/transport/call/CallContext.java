@@ -28,6 +28,9 @@ public record CallContext(
     /** Metadata key by which an agent with an enrolled key names the user of a call. Both need each permission. */
     public static final String USER_KEY = "rollcall-user";
 
+    /** The {@code user-agent} of commands, which get the member list as it is. See {@link Backend#reachedAt}. */
+    public static final String USER_AGENT = "rollcall";
+
     /** Metadata key of {@link #token}. */
     public static final String TOKEN_KEY = "token";
 

@@ -1,10 +1,13 @@
 package dev.rollcall.agent.transport.server;
 
+import dev.rollcall.agent.transport.net.ReachedUrl;
 import dev.rollcall.agent.transport.tls.CertificateNames;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.ssl.SslHandler;
+import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
 
 /** What a connection tells about its client, beside the headers of its requests. */
 final class ConnectionOrigin {
@@ -15,6 +18,14 @@ final class ConnectionOrigin {
         return channel.remoteAddress() instanceof InetSocketAddress inet
                 ? inet.getAddress().isLoopbackAddress()
                 : channel.localAddress() instanceof DomainSocketAddress;
+    }
+
+    /** See {@link ReachedUrl}. */
+    static String reachedUrl(Channel channel, @Nullable CharSequence authority) {
+        var local = channel.localAddress() instanceof InetSocketAddress inet
+                ? SocketAddress.inetSocketAddress(inet)
+                : SocketAddress.domainSocketAddress(String.valueOf(channel.localAddress()));
+        return ReachedUrl.of(channel.pipeline().get(SslHandler.class) != null, local, authority);
     }
 
     /** Whether the client has presented a verified certificate. Call it after the handshake. */

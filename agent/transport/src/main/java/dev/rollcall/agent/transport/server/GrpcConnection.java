@@ -330,6 +330,10 @@ final class GrpcConnection extends Http2ConnectionHandler {
         return address instanceof InetSocketAddress inet ? NetUtil.toSocketAddressString(inet) : address.toString();
     }
 
+    String reachedUrl(@Nullable CharSequence authority) {
+        return ConnectionOrigin.reachedUrl(channel().channel(), authority);
+    }
+
     private ChannelHandlerContext channel() {
         return Objects.requireNonNull(channel, "not in a pipeline yet");
     }

@@ -69,6 +69,11 @@ public final class ServerCall {
         return connection.isLocal();
     }
 
+    /** Returns the URL at which the client has reached this server. */
+    public String reachedUrl(@Nullable CharSequence authority) {
+        return connection.reachedUrl(authority);
+    }
+
     /** Whether the client has presented a certificate that was verified. */
     public boolean isCertified() {
         return connection.isCertified() && !UserNames.isFingerprint(commonName());

@@ -89,6 +89,12 @@ public final class EtcdGrpcService {
         if (context.forwarded()) {
             call.markForwarded();
         }
+        if (method == EtcdMethod.MEMBER_LIST
+                && call.isLocal()
+                && !context.forwarded()
+                && !headers.contains("user-agent", CallContext.USER_AGENT)) {
+            return new EtcdUnaryCall(backend.reachedAt(call.reachedUrl(headers.authority())), method, context, metered);
+        }
         if (method.kind() == EtcdMethod.Kind.READ || method.kind() == EtcdMethod.Kind.WRITE) {
             return new EtcdUnaryCall(backend, method, context, metered);
         }

@@ -17,6 +17,8 @@ import dev.rollcall.agent.transport.http.Parameters;
 import dev.rollcall.agent.transport.http.PartStream;
 import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.agent.transport.net.ReachedUrl;
 import dev.rollcall.agent.transport.server.ClientConnections;
 import dev.rollcall.agent.transport.server.ClientMemory;
 import dev.rollcall.agent.transport.server.GrpcTimeout;
@@ -37,6 +39,7 @@ import io.vertx.ext.web.RoutingContext;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -190,7 +193,7 @@ public final class GatewayRoutes {
         method.meter().received(request.length);
         Future<byte[]> response = method.method().kind() == EtcdMethod.Kind.WAIT
                 ? awaitResponse(context, method.method(), request, metadata)
-                : unary(method.method(), request, metadata);
+                : unary(backendOf(context.request(), method.method()), method.method(), request, metadata);
         return response.onComplete((message, cause) -> {
             int code = GrpcStatus.OK.code();
             if (cause == null) {
@@ -204,8 +207,8 @@ public final class GatewayRoutes {
         });
     }
 
-    private Future<byte[]> unary(EtcdMethod method, byte[] request, CallContext metadata) {
-        Future<byte[]> response = backend.unary(method, request, metadata);
+    private static Future<byte[]> unary(Backend target, EtcdMethod method, byte[] request, CallContext metadata) {
+        Future<byte[]> response = target.unary(method, request, metadata);
         if (metadata.timeoutMs() == 0) {
             return response;
         }
@@ -359,6 +362,13 @@ public final class GatewayRoutes {
         public void end() {
             var unused = socket.end();
         }
+    }
+
+    private Backend backendOf(HttpServerRequest request, EtcdMethod method) {
+        return method == EtcdMethod.MEMBER_LIST && HostAddress.isLocal(request.connection())
+                ? backend.reachedAt(ReachedUrl.of(
+                        request.isSSL(), request.localAddress(), Objects.toString(request.authority(), "")))
+                : backend;
     }
 
     /** @throws EtcdException if the timeout is malformed */
