@@ -113,8 +113,7 @@ def undocumented() -> set[str]:
 def check(stage: Stage) -> None:
     require(stage.address == ADDRESS, f"the instances of rows.py need the address {stage.address}")
     eureka, agent = stage.eureka(), stage.single
-    # After the part "replication", Eureka would pass these requests on.
-    stage.network.cut([eureka.host], [stage.network.hosts["voter"]])
+    stage.isolate_eureka()
     problems = [f"docs/reference/eureka.md lacks the difference '{name}'" for name in undocumented()]
     seen_anywhere: set[str] = set()
     for row in ROWS:

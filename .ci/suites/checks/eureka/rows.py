@@ -122,12 +122,17 @@ ROWS = [
                               "PUT apps/WEB/Host.example%3Aweb%3A8080", "DELETE apps/WEB/Host.example%3Aweb%3A8080", "GET apps/WEB"]),
     Row("an id with other characters", [register("a b+ü"), "GET apps/WEB/a%20b+%C3%BC", "PUT apps/WEB/a%20b%2B%C3%BC"]),
     Row("a placeholder in ipAddr", [register(ipAddr="0.0.0.0", hostName=ADDRESS), READ]),
+    Row("an instance-id under MyOwn", [register(ABSENT, dataCenterInfo=MY_OWN | {"metadata": {"instance-id": "own"}}), "PUT apps/WEB/host",
+                                       register(ABSENT, "DB", dataCenterInfo=MY_OWN | {"metadata": {"instance-id": ""}}), "PUT apps/DB/host"]),
+    Row("a fraction, and ports as Python has them", [register(lastDirtyTimestamp=1000.5, port={"$": 8080, "@enabled": 1},
+                                                              securePort={"$": -1, "@enabled": 0}), READ, HEARTBEAT]),
+    Row("escaped keys in XML", [("POST apps/WEB", XML.replace("<note>a &amp; b</note>", "<a__b>1</a__b><c_-d>2</c_-d>")), READ],
+        {"metadata in XML": r"xml /instance/metadata/a__?b: .*"}),
     Row("XML", [("POST apps/WEB", XML), READ]),
     Row("a second registration", [register(), register(lastDirtyTimestamp="2000", metadata={"new": "yes"}), READ]),
     Row("an outdated registration", [register(), register(lastDirtyTimestamp="500", metadata={"old": "yes"}), READ]),
     Row("UP to DOWN and back", [register(), register(status="DOWN", lastDirtyTimestamp="2000"), READ, register(lastDirtyTimestamp="3000"), READ]),
-    Row("UP to OUT_OF_SERVICE", [register(), register(status="OUT_OF_SERVICE", lastDirtyTimestamp="2000"), READ],
-        {"a registration that changes `UP` to `OUT_OF_SERVICE`, or back": r'/status: "UP" != "OUT_OF_SERVICE"'}),
+    Row("UP to OUT_OF_SERVICE", [register(), register(status="OUT_OF_SERVICE", lastDirtyTimestamp="2000"), READ]),
 
     # Invalid registrations
     *(Row(f"no {name}", [register(**{name: ABSENT}), "GET apps"]) for name in ("hostName", "ipAddr", "dataCenterInfo")),
@@ -146,8 +151,7 @@ ROWS = [
     Row("an older heartbeat", [register(), "PUT apps/WEB/one?status=UP&lastDirtyTimestamp=500", READ]),
     Row("a newer heartbeat", [register(), "PUT apps/WEB/one?status=UP&lastDirtyTimestamp=2000", READ]),
     Row("a heartbeat while DOWN", [register(status="DOWN"), HEARTBEAT, READ]),
-    Row("a heartbeat while UNKNOWN", [register(status="UNKNOWN"), HEARTBEAT, READ],
-        {"a heartbeat while the status is `UNKNOWN`": "PUT .* status: 404 != 200"}),
+    Row("a heartbeat while UNKNOWN", [register(status="UNKNOWN"), HEARTBEAT, READ]),
     Row("a cancellation", [register(), "DELETE apps/WEB/one", READ, "GET apps/WEB", "GET apps", HEARTBEAT, "DELETE apps/WEB/one"]),
 
     # Overrides
@@ -155,19 +159,16 @@ ROWS = [
     Row("an override and a reported DOWN", [register(), DRAIN, register(status="DOWN", lastDirtyTimestamp="2000"), READ]),
     Row("an override ends with UP", [register(), DRAIN, "DELETE apps/WEB/one/status?value=UP", READ, HEARTBEAT]),
     Row("an override ends with a cancellation", [register(), DRAIN, "DELETE apps/WEB/one", register(), READ]),
-    Row("an override ends without a value", [register(), DRAIN, "DELETE apps/WEB/one/status", READ, HEARTBEAT],
-        {"the end of an override without `value`": r'/status: "(UNKNOWN|DOWN)" != "UP"|PUT .* status: 404 != 200'}),
+    Row("an override ends without a value", [register(), DRAIN, "DELETE apps/WEB/one/status", READ, HEARTBEAT]),
     Row("the end of no override", [register(), "DELETE apps/WEB/one/status", READ]),
-    Row("an override with UP", [register(), DRAIN, "PUT apps/WEB/one/status?value=UP", READ],
-        {"an override with `UP`": r'/overridden[sS]tatus: "UP" != "UNKNOWN"'}),
-    *(Row(f"an override with {status}", [register(), f"PUT apps/WEB/one/status?value={status}", READ],
-          {"an override with `DOWN` or `STARTING`": rf'/(overridden)?[sS]tatus: "{status}" != "OUT_OF_SERVICE"'})
+    Row("an override with UP", [register(), DRAIN, "PUT apps/WEB/one/status?value=UP", READ]),
+    *(Row(f"an override with {status}", [register(), f"PUT apps/WEB/one/status?value={status}", READ])
       for status in ("DOWN", "STARTING")),
     Row("an invalid override", [register(), "PUT apps/WEB/one/status?value=SLEEPY", "PUT apps/WEB/one/status", READ],
         {"an override without a valid `value`": "status: 500 != 400"}),
 
     # Metadata
-    Row("added metadata", [register(), "PUT apps/WEB/one/metadata?management.port=9090&note=a%20%26+b&empty=", READ, HEARTBEAT]),
+    Row("added metadata", [register(), "PUT apps/WEB/one/metadata?management.port=9090&note=a%20%26+b&lanes=a;b&empty=", READ, HEARTBEAT]),
     Row("metadata with a meaning", [register(metadata={"zone": "eu-1", "weight": "7", "secure": "true"}), READ]),
     Row("awkward values", [register(metadata={"markup": "<a b=\"c\">&']]>", "letters": "ü€", "lines": "a\nb", "empty": ""}), READ]),
     Row("a key with an underscore", [register(metadata={"a_b": "c"}), READ], {"metadata in XML": r"xml /instance/metadata/a__?b: .*"}),

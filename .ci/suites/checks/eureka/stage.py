@@ -66,6 +66,7 @@ class Stage:
         self._operator = network.hosts["operator"]
         self._operator.enter()
         self.address = self._operator.address
+        self._isolated = False
 
     @cached_property
     def single(self) -> Server:
@@ -128,6 +129,12 @@ class Stage:
             self.network.until("Eureka has started", lambda: "Started Eureka Server" in (host.directory / "eureka.log").read_text())
             self.network.until("Eureka is ready", partial(server.call, "GET", "/eureka/apps"))
         return server
+
+    def isolate_eureka(self) -> None:
+        """After the part "replication", Eureka would pass requests on."""
+        if not self._isolated:
+            self.network.cut([self.network.hosts["eureka"]], [self.network.hosts["voter"]])
+        self._isolated = True
 
     def end(self, *hosts: str) -> None:
         for name in hosts:

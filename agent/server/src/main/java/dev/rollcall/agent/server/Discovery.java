@@ -271,7 +271,8 @@ public final class Discovery {
         limits.capacity(table.status(), capacity, role::holdsStore);
         limits.protection(table.all(), table.review());
         limits.sites(table.all());
-        EurekaRoutes eureka = new EurekaRoutes(vertx, registrar, table, catalog, gate, metrics);
+        HostLookup hosts = HostLookup.ofAll(HostResolver.ofEndpoints(vertx)::resolveAll);
+        EurekaRoutes eureka = new EurekaRoutes(vertx, registrar, table, catalog, gate, hosts, metrics);
         var overHttp = dns.httpRoute(gate);
         // A router tries its routes in this order, so those of frequent requests come first.
         List<Consumer<Router>> mounts = List.of(

@@ -8,6 +8,12 @@ package dev.rollcall.registry.model;
  *     the record
  */
 public record AgentIdentity(String id, long epoch) {
+    /** Stands for the agent of an instance that has registered through Eureka's API. */
+    public static final AgentIdentity EUREKA = new AgentIdentity("eureka", 0);
+
+    /** The source of the instances that a program has registered by a key of its own. */
+    public static final AgentIdentity ADOPTED = new AgentIdentity("etcd-keys", 0);
+
     public AgentIdentity {
         Validation.check(!id.isEmpty() && id.length() <= 255, "agent id '%s' must have 1 to 255 characters", id);
     }

@@ -1,7 +1,9 @@
 package dev.rollcall.registry.model;
 
+import dev.rollcall.client.syntax.Authority;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A running instance of a service, as stored in its instance record.
@@ -65,7 +67,12 @@ public record ServiceInstance(
     }
 
     Builder toBuilder(String newId) {
-        return builder(service, newId, agent)
+        return toBuilder(service, newId);
+    }
+
+    /** Returns a builder with the values of this instance, for another key. */
+    public Builder toBuilder(String newService, String newId) {
+        return builder(newService, newId, agent)
                 .address(address, port)
                 .status(status)
                 .zone(zone)
@@ -86,6 +93,12 @@ public record ServiceInstance(
     /** Returns the id as registered, which need not be unique among agents. {@link #id} is its label. */
     public String registeredId() {
         return details.attributes().id().isEmpty() ? id : details.attributes().id();
+    }
+
+    /** Returns the name of its host: that of its agent or source, or its address if it has registered itself without an agent. */
+    public String node() {
+        boolean byItself = agent.equals(AgentIdentity.EUREKA) || agent.equals(AgentIdentity.ADOPTED);
+        return byItself && !details.external() ? address : agent.id();
     }
 
     /** Returns the ports that have names, which are in lower case. {@link #port} is the default. */
@@ -130,6 +143,15 @@ public record ServiceInstance(
     /** Returns the address, with the port if there is one. */
     public String hostPort() {
         return port == 0 ? address : new HostPort(address, port).toString();
+    }
+
+    /** Returns the address with each of its ports. Two instances of a service that share one are the same process. */
+    public Stream<String> hostPorts() {
+        return Stream.concat(
+                Stream.of(hostPort()),
+                ports().values().stream()
+                        .filter(named -> named != port)
+                        .map(named -> new Authority(address, named).toString()));
     }
 
     /** Whether the instance may receive traffic. */

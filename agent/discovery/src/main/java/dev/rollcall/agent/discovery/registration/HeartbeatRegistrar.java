@@ -2,13 +2,16 @@ package dev.rollcall.agent.discovery.registration;
 
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.client.syntax.Labels;
-import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.SiteGuard;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.core.register.heartbeat.Sender;
+import dev.rollcall.registry.core.register.heartbeat.StatusRule;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -27,15 +30,37 @@ public final class HeartbeatRegistrar {
     public Future<Void> register(
             Permit permit,
             ServiceInstance given,
+            List<String> aliases,
             Predicate<ServiceInstance> isOutdated,
-            OverrideChange initial,
+            StatusRule rule,
             Sender sender) {
-        ServiceInstance named =
-                given.withDetails(given.details().withUsers(InstanceUsers.of(permit.userOrAgent(), "")));
-        return permit.register(
+        if (aliases.size() > HeartbeatInstances.MAX_ALIASES) {
+            throw new InvalidServiceException(
+                    "an instance has at most " + HeartbeatInstances.MAX_ALIASES + " further names");
+        }
+        InstanceUsers users = InstanceUsers.of(permit.userOrAgent(), "");
+        StatusRule named = (next, stored, drained) -> {
+            StatusRule.Decision decision = rule.decide(next, stored, drained);
+            ServiceInstance reported = decision.reported();
+            return new StatusRule.Decision(
+                    reported.withDetails(reported.details().withUsers(users)), decision.change());
+        };
+        Future<Void> permitted = Future.succeededFuture();
+        for (String alias : aliases) {
+            permitted = permitted.compose(previous -> permit.register(Labels.of(alias), Future::succeededFuture));
+        }
+        return permitted.compose(all -> permit.register(
                 given.service(),
                 () -> site.admit(given.service())
-                        .compose(admitted -> instances.register(named, isOutdated, initial, sender)));
+                        .compose(admitted -> instances.register(given, aliases, isOutdated, named, sender))));
+    }
+
+    /** See {@link HeartbeatInstances#override}. Returns false if there is no instance that sends heartbeats. */
+    public Future<Boolean> setStatus(Permit permit, String name, String id, StatusRule rule) {
+        String service = Labels.of(name);
+        return permit.require(List.of(service))
+                .compose(owner -> instances.override(service, Labels.of(id), rule, permit.writer(service)))
+                .map(Optional::isPresent);
     }
 
     /** See {@link HeartbeatInstances#heartbeat}. */

@@ -17,6 +17,7 @@ import dev.rollcall.registry.core.register.ReloadResult;
 import dev.rollcall.registry.core.register.SiteGuard;
 import dev.rollcall.registry.core.register.StoreWriter;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.register.heartbeat.StatusRule;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ReadBarrier;
 import dev.rollcall.registry.model.InstanceOverride;
@@ -269,7 +270,11 @@ public final class Registrar {
                         .find(service, label)
                         .compose(own -> own.isPresent()
                                 ? Future.succeededFuture(Optional.<ServiceInstance>empty())
-                                : heartbeats.override(service, label, change, writer))
+                                : heartbeats.override(
+                                        service,
+                                        label,
+                                        (given, stored, drained) -> new StatusRule.Decision(given, change),
+                                        writer))
                         .compose(changed -> {
                             if (changed.isPresent()) {
                                 return wait

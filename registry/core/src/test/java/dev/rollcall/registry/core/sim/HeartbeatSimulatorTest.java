@@ -8,6 +8,7 @@ import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.core.register.heartbeat.Sender;
+import dev.rollcall.registry.core.register.heartbeat.StatusRule;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.InstanceOverride;
@@ -75,7 +76,7 @@ class HeartbeatSimulatorTest {
                 .status(status)
                 .ttlSeconds(90)
                 .build();
-        return ended(at(agent).register(instance, stored -> false, OverrideChange.NONE, senderOf(id)));
+        return ended(at(agent).register(instance, List.of(), stored -> false, StatusRule.AS_GIVEN, senderOf(id)));
     }
 
     private Sender senderOf(String id) {
@@ -337,7 +338,8 @@ class HeartbeatSimulatorTest {
         ended(at(1).override(
                         "web",
                         "a",
-                        new OverrideChange(drain, Set.of(), "", ""),
+                        (given, stored, drained) ->
+                                new StatusRule.Decision(given, new OverrideChange(drain, Set.of(), "", "")),
                         (conditions, writes) -> store.txn(conditions, writes, List.of())));
         register(2, "a", Status.PASSING);
         expect(21_000, "b");

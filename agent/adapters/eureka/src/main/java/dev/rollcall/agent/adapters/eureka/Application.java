@@ -30,8 +30,12 @@ final class Application {
         this.instances = instances;
     }
 
-    /** Translates a service, with the instances of other sites while it fails over. */
-    static Application of(ServiceView whole) {
+    /**
+     * Translates a service, with the instances of other sites while it fails over.
+     *
+     * @param ownNamesOnly see {@link Encoding}. Only then the copies under aliases are listed, in place of the virtual addresses
+     */
+    static Application of(ServiceView whole, boolean ownNamesOnly) {
         ServiceView view = whole.routed();
         Map<String, ServiceInstance> endpoints = new HashMap<>();
         view.endpoints().forEach(endpoint -> endpoints.put(endpoint.id(), endpoint));
@@ -43,6 +47,9 @@ final class Application {
                 && view.endpoints().stream().anyMatch(one -> one.effectiveWeight() != ServiceDefinition.DEFAULT_WEIGHT);
         List<Listed> listed = new ArrayList<>(view.instances().size());
         for (ServiceInstance instance : view.instances()) {
+            if (!ownNamesOnly && InstanceInfo.isAlias(instance)) {
+                continue;
+            }
             ServiceInstance endpoint = endpoints.get(instance.id());
             listed.add(
                     endpoint == null

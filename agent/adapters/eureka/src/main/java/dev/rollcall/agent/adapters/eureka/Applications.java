@@ -8,6 +8,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a {@link DeltaLog} of the catalog while Eureka's clients poll this agent. Thread-safe. */
@@ -20,11 +21,12 @@ final class Applications {
 
     private final Vertx vertx;
     private final Catalog catalog;
+    private final BooleanSupplier ownNamesOnly;
 
     private final long maxBytes = HeapShares.ofThisProcess().eurekaCacheBytes();
 
     /** Confined to the thread of the catalog. */
-    private DeltaLog log = new DeltaLog(maxBytes);
+    private DeltaLog log = new DeltaLog(maxBytes, false);
 
     private InstanceTexts texts = new InstanceTexts(maxBytes);
 
@@ -34,7 +36,9 @@ final class Applications {
 
     record Current(Selection source, SharedListing all, SharedListing delta, long completeFromMs) {}
 
-    Applications(Vertx vertx, Catalog catalog) {
+    /** @param ownNamesOnly see {@link Encoding} */
+    Applications(Vertx vertx, Catalog catalog, BooleanSupplier ownNamesOnly) {
+        this.ownNamesOnly = ownNamesOnly;
         this.vertx = vertx;
         this.catalog = catalog;
     }
@@ -64,6 +68,9 @@ final class Applications {
         Selection all = catalog.held();
         if (!catalog.isLocal()) {
             throw new RejectedException(503, "this agent no longer holds all services: try again");
+        }
+        if (log.ownNamesOnly != ownNamesOnly.getAsBoolean()) {
+            log = new DeltaLog(maxBytes, !log.ownNamesOnly);
         }
         DeltaLog.State state = log.update(all.services(), nowMs(), System.currentTimeMillis());
         Current before = current;
@@ -99,7 +106,7 @@ final class Applications {
             return true;
         }
         current = null;
-        log = new DeltaLog(maxBytes);
+        log = new DeltaLog(maxBytes, false);
         texts = new InstanceTexts(maxBytes);
         following.set(false);
         return false;

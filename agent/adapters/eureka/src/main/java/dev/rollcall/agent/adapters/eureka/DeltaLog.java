@@ -27,6 +27,9 @@ final class DeltaLog {
 
     private final long maxDeletedBytes;
 
+    /** See {@link Encoding}. */
+    final boolean ownNamesOnly;
+
     /** In the order of their changes. */
     private final Map<Key, Change> changes = new LinkedHashMap<>();
 
@@ -54,7 +57,8 @@ final class DeltaLog {
     }
 
     /** @param maxDeletedBytes limit of the deleted instances, which the table no longer holds */
-    DeltaLog(long maxDeletedBytes) {
+    DeltaLog(long maxDeletedBytes, boolean ownNamesOnly) {
+        this.ownNamesOnly = ownNamesOnly;
         this.maxDeletedBytes = maxDeletedBytes;
     }
 
@@ -71,7 +75,7 @@ final class DeltaLog {
         for (ServiceView view : views) {
             Translated known = services.get(view.name());
             boolean same = known != null && known.view() == view;
-            next.put(view.name(), same ? known : new Translated(view, Application.of(view)));
+            next.put(view.name(), same ? known : new Translated(view, Application.of(view, ownNamesOnly)));
             changed |= !same;
         }
         if (before == null) {

@@ -28,7 +28,8 @@ record Encoding(boolean xml, boolean ownNamesOnly) {
     }
 
     Iterator<Buffer> of(ApplicationListing listing, Instances instances) {
-        String version = Long.toString(listing.version());
+        // Some clients read it into 32 bits, and all only compare it with the last one.
+        String version = Long.toString(listing.version() % Integer.MAX_VALUE);
         String begin = xml
                 ? "<applications>" + Xml.text("versions__delta", version) + Xml.text("apps__hashcode", listing.hash())
                 : "{\"applications\":{\"versions__delta\":\"" + version + "\",\"apps__hashcode\":\"" + listing.hash()

@@ -16,11 +16,13 @@ import dev.rollcall.agent.transport.http.message.DirectRoute;
 import dev.rollcall.agent.transport.http.message.Reply;
 import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.metrics.Metrics;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
@@ -29,7 +31,6 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +44,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Eureka's routes below {@code /eureka}. One object can serve the routers of several event loops; its limits apply to all together. */
@@ -94,11 +94,18 @@ public final class EurekaRoutes {
         }
     }
 
-    public EurekaRoutes(Vertx vertx, Registrar registrar, Lookup table, Catalog catalog, Gate gate, Metrics metrics) {
+    public EurekaRoutes(
+            Vertx vertx,
+            Registrar registrar,
+            Lookup table,
+            Catalog catalog,
+            Gate gate,
+            HostLookup hosts,
+            Metrics metrics) {
         Reads.Counts counts = new Reads.Counts(new LongAdder(), new LongAdder());
         this.gate = gate;
         this.reads = new Reads(vertx, table, catalog, gate, counts);
-        this.writes = new EurekaWrites(registrar, gate);
+        this.writes = new EurekaWrites(registrar, hosts);
         metrics.counter("rollcall_eureka_full_reads_total", counts.full()::sum)
                 .help("Requests of Eureka's clients for all applications.");
         metrics.counter("rollcall_eureka_delta_reads_total", counts.deltas()::sum)
@@ -127,14 +134,9 @@ public final class EurekaRoutes {
                 .handler(this::dispatch);
     }
 
-    /** Clients differ in their slashes, and those without Spring put {@code v2} first. */
     private void dispatch(RoutingContext context) {
-        List<String> all = Stream.of(
-                        context.normalizedPath().substring(PREFIX.length()).split("/", -1))
-                .filter(segment -> !segment.isEmpty())
-                .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))
-                .toList();
-        List<String> path = all.indexOf("v2") == 0 ? all.subList(1, all.size()) : all;
+        List<String> path = InstancePath.segments(
+                context.request().path(), context.normalizedPath().substring(PREFIX.length()));
         String method = context.request().method().equals(HttpMethod.HEAD)
                 ? "GET"
                 : context.request().method().name();
@@ -148,10 +150,7 @@ public final class EurekaRoutes {
             }
             found.get().handler().accept(new Call(context, path));
         } else if (matching.isEmpty()) {
-            Problem.send(
-                    context,
-                    404,
-                    "Eureka's API has no such path here: begin with /eureka/apps, and write a slash in an id as %2F");
+            Problem.send(context, 404, "Eureka's API has no such path here: begin with /eureka/apps");
         } else {
             String allowed = matching.stream().map(Route::method).distinct().collect(Collectors.joining(", "));
             AllowedMethods.refuse(allowed.replace("GET", "GET, HEAD"), Problem::send)
@@ -175,7 +174,7 @@ public final class EurekaRoutes {
                     .decode(ByteBuffer.wrap(body))
                     .toString();
         } catch (CharacterCodingException other) {
-            throw new InvalidServiceException("the body has to be UTF-8, and not compressed");
+            throw new InvalidServiceException("the body has to be UTF-8, and plain or compressed with gzip");
         }
     }
 
@@ -260,7 +259,7 @@ public final class EurekaRoutes {
                             permit(),
                             path.get(1),
                             path.get(2),
-                            parameters().longNumber("lastDirtyTimestamp"),
+                            version(),
                             ApiRequest.of(context).connectionClosed()));
         }
 
@@ -269,25 +268,26 @@ public final class EurekaRoutes {
         }
 
         void setStatus() {
-            end(
-                    200,
-                    writes.setStatus(
-                            permit(),
-                            path.get(1),
-                            path.get(2),
-                            EurekaStatus.parse("value", parameters().text("value"))));
+            EurekaStatus status = EurekaStatus.parse("value", parameters().text("value"));
+            end(200, writes.override(permit(), path.get(1), path.get(2), status, version()));
         }
 
         void endOverride() {
-            end(
-                    200,
-                    writes.setStatus(
-                            permit(), path.get(1), path.get(2), parameters().status("value", EurekaStatus.UP)));
+            EurekaStatus status = parameters().status("value", EurekaStatus.UNKNOWN);
+            end(200, writes.endOverride(permit(), path.get(1), path.get(2), status, version()));
+        }
+
+        private long version() {
+            return parameters().longNumber("lastDirtyTimestamp");
         }
 
         void addMetadata() {
             Map<String, String> added = new LinkedHashMap<>();
-            context.queryParams().forEach(added::putIfAbsent);
+            QueryStringDecoder.builder()
+                    .semicolonIsNormalChar(true)
+                    .build(context.request().uri())
+                    .parameters()
+                    .forEach((key, values) -> added.put(key, values.get(0)));
             if (added.containsKey("token")) {
                 throw new InvalidServiceException(
                         "the parameter token is a credential, and would be published: send it in a header");
@@ -311,7 +311,7 @@ public final class EurekaRoutes {
         }
 
         private <T> Future<T> read(int maxBytes, Function<Fields, Future<T>> handler) {
-            return new BodyReader(memory, maxBytes).read(context, bytes -> {
+            return new BodyReader(memory, maxBytes).readInflated(context, bytes -> {
                 String text = utf8(bytes).replaceFirst("^\\uFEFF?\\s*", "");
                 return handler.apply(
                         new Fields(text.startsWith("<") ? Xml.decode(text) : JsonReader.parseObject("the body", text)));

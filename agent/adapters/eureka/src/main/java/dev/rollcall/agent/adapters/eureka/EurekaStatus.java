@@ -28,8 +28,8 @@ enum EurekaStatus {
                 .orElseThrow(() -> new InvalidServiceException(what + " has to be one of " + List.of(values())));
     }
 
-    /** Whether an override with this status takes the traffic away. */
-    boolean drains() {
-        return this != UP && this != UNKNOWN;
+    /** Whether the process is ready, so that an override decides. */
+    boolean isRunning() {
+        return this == UP || this == OUT_OF_SERVICE;
     }
 }

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON as Eureka's clients write it: numbers and booleans may be strings, and the other way round. An empty string is no value. */
+/** Reads JSON as Eureka's clients write it: numbers and booleans may be strings, and the other way round. A fraction is cut off, and an empty string is no value. */
 final class Fields extends JsonReader {
 
     Fields(JsonObject json) {
@@ -26,8 +26,12 @@ final class Fields extends JsonReader {
             converted = value.toString();
         } else if (type == Number.class
                 && value instanceof String text
-                && text.strip().matches("-?[0-9]{1,18}")) {
-            converted = Long.parseLong(text.strip());
+                && text.strip().matches("-?[0-9]{1,18}(\\.[0-9]*)?")) {
+            converted = Long.parseLong(text.strip().replaceFirst("\\..*", ""));
+        } else if (type == Number.class && value instanceof Double fraction) {
+            converted = fraction.longValue();
+        } else if (type == Boolean.class && value instanceof Number number) {
+            converted = number.longValue() != 0;
         } else if (type == Boolean.class && value instanceof String text && text.matches("(?i)true|false")) {
             converted = Boolean.parseBoolean(text);
         }

@@ -2,7 +2,6 @@ package dev.rollcall.agent.adapters.eureka;
 
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.AgentIdentity;
-import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InstanceDetails;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Liveness;
@@ -10,14 +9,19 @@ import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonObject;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An instance in the form of Eureka's API, and its translation to and from an {@link ServiceInstance}. Immutable.
@@ -26,9 +30,6 @@ import java.util.stream.Stream;
  * from what an instance implies are kept in its extension. Any client of the store can write that, so it is checked like a request.
  */
 final class InstanceInfo {
-
-    /** Stands for the agent of an instance that has registered through this API. */
-    private static final AgentIdentity NO_AGENT = new AgentIdentity("eureka", 0);
 
     private static final List<String> TEXTS = List.of(
             "hostName",
@@ -51,7 +52,14 @@ final class InstanceInfo {
 
     private static final String ADDED_SECURE = "addedSecure";
 
+    private static final String GIVEN_SECURE = "givenSecure";
     private static final String REPLICATED = "replicated";
+
+    /** Any but {@code OUT_OF_SERVICE}, which is a drain. */
+    private static final String OVERRIDE = "override";
+
+    /** The label of the application, in an instance with {@link #aliases}. */
+    private static final String APPLICATION = "application";
 
     private final String app;
     private final String id;
@@ -80,17 +88,17 @@ final class InstanceInfo {
         if (!dataCenter.has("name")) {
             throw new InvalidServiceException("dataCenterInfo.name has to be set: use MyOwn");
         }
-        String ofHost = dataCenter.textMap("metadata").getOrDefault("instance-id", given.text("hostName"));
+        String atAmazon = dataCenter.text("name").equals("Amazon")
+                ? dataCenter.child("metadata").text("instance-id")
+                : "";
+        String ofHost = atAmazon.isEmpty() ? given.text("hostName") : atAmazon;
         String id = given.has("instanceId") ? given.text("instanceId") : ofHost;
         if (id.isEmpty() || Math.max(id.length(), given.text("app").length()) > Labels.MAX_NAME_LENGTH) {
             throw new InvalidServiceException("app and instanceId have 1 to " + Labels.MAX_NAME_LENGTH + " characters");
         }
+        InstancePath.requireAddressable(id);
         JsonObject fields = typed(given, nowMs);
-        // A server replicates the status of an override as that of the instance too.
-        if (given.overridden() == EurekaStatus.OUT_OF_SERVICE
-                && given.text("status").equals(given.overridden().name())) {
-            fields.put("status", EurekaStatus.UP.name());
-        }
+        fields.remove(OVERRIDE);
         return new InstanceInfo(given.text("app"), id, fields, given.textMap("metadata"), replicated);
     }
 
@@ -101,6 +109,9 @@ final class InstanceInfo {
         long seconds = positive(lease, "durationInSecs", DEFAULT_LEASE_SECONDS);
         long renewal =
                 positive(lease, "renewalIntervalInSecs", Math.max(1, Math.min(DEFAULT_RENEWAL_SECONDS, seconds / 3)));
+        if (given.has(OVERRIDE)) {
+            fields.put(OVERRIDE, given.status(OVERRIDE, EurekaStatus.UNKNOWN).name());
+        }
         return fields.put("status", given.status("status", EurekaStatus.UP).name())
                 .put("port", port(given, "port", true))
                 .put("securePort", port(given, "securePort", false))
@@ -121,7 +132,7 @@ final class InstanceInfo {
         Fields port = new Fields(value instanceof JsonObject object ? object : JsonObject.of("$", value));
         try {
             boolean enabled = port.get("@enabled", Boolean.class, "true or false", byDefault && port.has("$"));
-            return port((int) port.number("$", 0, 0, 65_535), enabled);
+            return port((int) port.number("$", 0, -1, 65_535), enabled);
         } catch (InvalidServiceException invalid) {
             throw new InvalidServiceException(
                     name + " has to be like {\"$\":8080,\"@enabled\":\"true\"}, with a number of 0 to 65535");
@@ -156,6 +167,8 @@ final class InstanceInfo {
                 JsonObject typed = typed(stored, 0);
                 if (stored.flag(ADDED_SECURE)) {
                     metadata.remove(SECURE);
+                } else if (stored.has(GIVEN_SECURE)) {
+                    metadata.put(SECURE, stored.text(GIVEN_SECURE));
                 }
                 return new InstanceInfo(
                         instance.registeredName(), idOf(instance), typed, metadata, stored.flag(REPLICATED));
@@ -177,6 +190,14 @@ final class InstanceInfo {
         return Labels.of(instance.registeredId()).equals(instance.id()) ? instance.registeredId() : instance.id();
     }
 
+    /** Whether an instance is the copy of one of another application, under a virtual address of that. */
+    static boolean isAlias(ServiceInstance instance) {
+        String extension = instance.details().attributes().eurekaExtension();
+        return extension.contains(APPLICATION)
+                && new JsonObject(extension).getValue(APPLICATION) instanceof String original
+                && !original.equals(instance.service());
+    }
+
     private static boolean isSecure(ServiceInstance instance) {
         return "true".equals(instance.meta().get(SECURE));
     }
@@ -195,13 +216,21 @@ final class InstanceInfo {
         return typed(new Fields(json), Math.max(0, instance.agent().epoch()));
     }
 
-    /** Translates a registration. Throws {@link InvalidServiceException}. */
-    ServiceInstance toInstance() {
+    /** Translates a registration. As in Spring's clients, an enabled secure port is the one to call. Throws {@link InvalidServiceException}. */
+    ServiceInstance toInstance(String address) {
         JsonObject plain = fields.getJsonObject("port");
         JsonObject secure = fields.getJsonObject("securePort");
-        boolean onlySecure = isEnabled(secure) && !isEnabled(plain);
         Map<String, String> meta = new LinkedHashMap<>(metadata);
-        boolean addedSecure = onlySecure && meta.putIfAbsent(SECURE, "true") == null;
+        Map<String, Integer> ports = new LinkedHashMap<>();
+        if (isEnabled(secure)) {
+            meta.put(SECURE, "true");
+        }
+        if (isEnabled(secure) && isEnabled(plain)) {
+            ports.put("https", secure.getInteger("$"));
+            if (!ports.containsValue(plain.getInteger("$"))) {
+                ports.put("http", plain.getInteger("$"));
+            }
+        }
         // The name of the application is in upper case, so the virtual address has the spelling that its users know.
         String name = fields.getString("vipAddress").equalsIgnoreCase(app)
                 ? fields.getString("vipAddress")
@@ -209,10 +238,11 @@ final class InstanceInfo {
         String service = Labels.of(app);
         ServiceAttributes attributes = ServiceAttributes.NONE
                 .withNames(name.equals(service) ? "" : name, id.equals(Labels.of(id)) ? "" : id)
-                .withPorts(isEnabled(secure) && isEnabled(plain) ? Map.of("https", secure.getInteger("$")) : Map.of());
-        String reason = status() == EurekaStatus.UP ? "" : "it reports the status " + status();
-        ServiceInstance instance = ServiceInstance.builder(service, Labels.of(id), NO_AGENT)
-                .address(address(), onlySecure ? secure.getInteger("$") : isEnabled(plain) ? plain.getInteger("$") : 0)
+                .withPorts(ports);
+        String cause = status() == override() ? "its status is overridden with " : "it reports the status ";
+        String reason = status() == EurekaStatus.UP ? "" : cause + status();
+        ServiceInstance instance = ServiceInstance.builder(service, Labels.of(id), AgentIdentity.EUREKA)
+                .address(address, Math.max(0, (isEnabled(secure) ? secure : plain).getInteger("$")))
                 .status(status().reported)
                 .zone(metadata.getOrDefault("zone", ""))
                 .weight(weight())
@@ -220,7 +250,7 @@ final class InstanceInfo {
                 .ttlSeconds(ttlSeconds())
                 .details(InstanceDetails.NONE.withAttributes(attributes).withReason(reason))
                 .build();
-        String extension = extension(instance, addedSecure);
+        String extension = extension(instance);
         return instance.withDetails(instance.details()
                 .withAttributes(attributes.withEurekaExtension(extension))
                 .withLiveness(new Liveness(protocolAt(instance.port()), false, false)));
@@ -239,20 +269,7 @@ final class InstanceInfo {
     }
 
     private static boolean isEnabled(JsonObject port) {
-        return port.getString("@enabled").equals("true") && port.getInteger("$") != 0;
-    }
-
-    /** Eureka never reads {@code ipAddr}, so some clients send a placeholder. */
-    private String address() {
-        String ip = fields.getString("ipAddr");
-        try {
-            if (HostPort.problemOf(HostPort.requireHost("ipAddr", ip)).isEmpty()) {
-                return ip;
-            }
-        } catch (InvalidServiceException placeholder) {
-            // The host name stands in.
-        }
-        return HostPort.requireHost("ipAddr is no address, and hostName", fields.getString("hostName"));
+        return port.getString("@enabled").equals("true") && port.getInteger("$") > 0;
     }
 
     private int weight() {
@@ -269,7 +286,7 @@ final class InstanceInfo {
         return (int) Math.min(seconds, ServiceDefinition.MAX_TTL_SECONDS);
     }
 
-    private String extension(ServiceInstance instance, boolean addedSecure) {
+    private String extension(ServiceInstance instance) {
         JsonObject implied = implied(instance);
         JsonObject extension = JsonObject.of("lastDirtyTimestamp", version());
         fields.stream()
@@ -278,7 +295,14 @@ final class InstanceInfo {
         if (replicated) {
             extension.put(REPLICATED, true);
         }
-        String text = (addedSecure ? extension.put(ADDED_SECURE, true) : extension).encode();
+        if (!aliases().isEmpty()) {
+            extension.put(APPLICATION, instance.service());
+        }
+        String givenSecure = metadata.get(SECURE);
+        if (!Objects.equals(givenSecure, instance.meta().get(SECURE))) {
+            extension.put(givenSecure == null ? ADDED_SECURE : GIVEN_SECURE, givenSecure == null ? true : givenSecure);
+        }
+        String text = extension.encode();
         if (text.length() > MAX_EXTENSION_CHARACTERS) {
             throw new InvalidServiceException("the names, URLs and dataCenterInfo of an instance have at most "
                     + MAX_EXTENSION_CHARACTERS + " characters");
@@ -289,6 +313,43 @@ final class InstanceInfo {
     /** Returns the status that the instance has reported; UP if it has not registered through this API. */
     EurekaStatus status() {
         return EurekaStatus.valueOf(fields.getString("status"));
+    }
+
+    private @Nullable EurekaStatus override() {
+        return fields.containsKey(OVERRIDE) ? EurekaStatus.valueOf(fields.getString(OVERRIDE)) : null;
+    }
+
+    /** Returns the state of an instance as it is stored. An operator may have ended a drain that it has reported. */
+    static StatusState stateOf(ServiceInstance reported, boolean drained) {
+        InstanceInfo info = of(reported);
+        EurekaStatus own = reported.status() == Status.PASSING ? EurekaStatus.UP : info.status();
+        return drained
+                ? new StatusState(own.isRunning() ? EurekaStatus.OUT_OF_SERVICE : own, EurekaStatus.OUT_OF_SERVICE)
+                : new StatusState(own, info.override());
+    }
+
+    /** Returns this instance in a state, without its drain. */
+    InstanceInfo with(StatusState state) {
+        boolean byDrain = state.isDrained() && state.status().isRunning();
+        JsonObject changed = fields.copy().put("status", (byDrain ? EurekaStatus.UP : state.status()).name());
+        changed.remove(OVERRIDE);
+        if (state.override() != null && !state.isDrained()) {
+            changed.put(OVERRIDE, state.override().name());
+        }
+        return new InstanceInfo(app, id, changed, metadata, replicated);
+    }
+
+    InstanceInfo withVersionAtLeast(long version) {
+        JsonObject changed = fields.copy().put("lastDirtyTimestamp", Math.max(version, version()));
+        return new InstanceInfo(app, id, changed, metadata, replicated);
+    }
+
+    /** Returns the virtual addresses that are other names than that of the application. */
+    List<String> aliases() {
+        Set<String> labels = new HashSet<>(Set.of(Labels.of(app)));
+        return Stream.concat(vips(false).stream(), vips(true).stream())
+                .filter(vip -> !vip.isBlank() && vip.length() <= Labels.MAX_NAME_LENGTH && labels.add(Labels.of(vip)))
+                .toList();
     }
 
     long renewalSeconds() {
@@ -311,7 +372,7 @@ final class InstanceInfo {
     }
 
     /** Whether a virtual address could be the name of another service. */
-    boolean hasForeignVip() {
+    private boolean hasForeignVip() {
         return Stream.concat(vips(false).stream(), vips(true).stream())
                 .anyMatch(vip -> !vip.isEmpty() && !vip.equalsIgnoreCase(app));
     }
@@ -335,7 +396,7 @@ final class InstanceInfo {
     JsonObject toJson(String application, EurekaStatus status, boolean drained, String action) {
         JsonObject json = JsonObject.of("instanceId", id, "app", application);
         fields.stream()
-                .filter(field -> !"".equals(field.getValue()))
+                .filter(field -> !"".equals(field.getValue()) && !field.getKey().equals(OVERRIDE))
                 .forEach(field -> json.put(field.getKey(), field.getValue()));
         JsonObject lease = fields.getJsonObject("leaseInfo")
                 .copy()
@@ -343,8 +404,9 @@ final class InstanceInfo {
                 .put("lastRenewalTimestamp", version())
                 .put("evictionTimestamp", 0)
                 .put("serviceUpTimestamp", version());
+        EurekaStatus override = drained ? EurekaStatus.OUT_OF_SERVICE : override();
         return json.put("status", status.name())
-                .put("overriddenStatus", (drained ? EurekaStatus.OUT_OF_SERVICE : EurekaStatus.UNKNOWN).name())
+                .put("overriddenStatus", (override == null ? EurekaStatus.UNKNOWN : override).name())
                 .put("leaseInfo", lease)
                 .put("metadata", new JsonObject(new LinkedHashMap<>(metadata)))
                 .put("isCoordinatingDiscoveryServer", "false")

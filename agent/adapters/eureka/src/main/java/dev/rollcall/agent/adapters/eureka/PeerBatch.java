@@ -30,7 +30,7 @@ final class PeerBatch {
         this.permit = permit;
     }
 
-    /** Returns the status of each item. Fails if one may succeed later, because Eureka repeats only whole batches. */
+    /** Returns the status of each item. Fails if one gets 503, because Eureka repeats only whole batches, and only after that status. */
     Future<JsonObject> apply(Fields batch) {
         batch.require("replicationList");
         List<Fields> items = batch.objects("replicationList", Fields::new);
@@ -61,18 +61,21 @@ final class PeerBatch {
         item.require("action", "appName", "id");
         String app = item.text("appName");
         String id = item.text("id");
+        long version = item.longNumber("lastDirtyTimestamp");
         return switch (item.text("action")) {
             case "Register" -> writes.register(permit, app, item.child("instanceInfo"), true, null);
-            case "Heartbeat" -> writes.heartbeat(permit, app, id, item.longNumber("lastDirtyTimestamp"), null);
+            case "Heartbeat" -> writes.heartbeat(permit, app, id, version, null);
             case "Cancel" -> writes.cancel(permit, app, id, true);
-            case "StatusUpdate" -> writes.setStatus(permit, app, id, EurekaStatus.parse("status", item.text("status")));
-            case "DeleteStatusOverride" -> writes.setStatus(permit, app, id, EurekaStatus.UP);
+            case "StatusUpdate" ->
+                writes.override(permit, app, id, EurekaStatus.parse("status", item.text("status")), version);
+            case "DeleteStatusOverride" ->
+                writes.endOverride(permit, app, id, item.status("status", EurekaStatus.UNKNOWN), version);
             default -> throw new InvalidServiceException("the action is unknown");
         };
     }
 
     private static Future<Integer> statusOf(Throwable cause) {
-        return DiscoveryErrors.ofChange(cause) instanceof RejectedException rejected && rejected.status() < 500
+        return DiscoveryErrors.ofChange(cause) instanceof RejectedException rejected && rejected.status() != 503
                 ? Future.succeededFuture(rejected.status())
                 : Future.failedFuture(cause);
     }

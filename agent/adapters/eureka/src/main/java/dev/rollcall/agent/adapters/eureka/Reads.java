@@ -63,7 +63,7 @@ final class Reads {
         this.catalog = catalog;
         this.gate = gate;
         this.counts = counts;
-        this.applications = new Applications(vertx, catalog);
+        this.applications = new Applications(vertx, catalog, gate::isAuthenticationEnabled);
     }
 
     /**
@@ -145,7 +145,7 @@ final class Reads {
             BodyKey key = new BodyKey(view.name(), encodingOf(request));
             Reply reply = SharedLists.OF_PROCESS.find(key, view);
             if (reply == null) {
-                Application listed = Application.of(view);
+                Application listed = Application.of(view, key.encoding().ownNamesOnly());
                 if (listed.instances().isEmpty()) {
                     return notFound();
                 }
@@ -163,7 +163,7 @@ final class Reads {
                     ListResponses.markIncomplete(context, found.incomplete());
                     return sendInstance(
                             context,
-                            List.of(Application.of(found.view())
+                            List.of(Application.of(found.view(), gate.isAuthenticationEnabled())
                                     .only(one -> one.id().equalsIgnoreCase(id))));
                 })
                 .onFailure(ApiRequest.of(context)::fail);
@@ -253,7 +253,9 @@ final class Reads {
                 .forEach(ApiRequest.of(context), page -> page.forEach(add))
                 .map(read -> ApplicationListing.of(
                         System.currentTimeMillis(),
-                        services.values().stream().map(Application::of).toList()))
+                        services.values().stream()
+                                .map(view -> Application.of(view, gate.isAuthenticationEnabled()))
+                                .toList()))
                 .map(listing -> new Permitted(listing, null, false));
     }
 

@@ -20,6 +20,9 @@ final class Xml {
     private static final Pattern NAME = Pattern.compile(
             "(?![0-9.-])[A-Za-z0-9_.\\u00C0-\\u00D6\\u00D8-\\u00F6\\u00F8-\\u00FF\\u0410-\\u044F\\u4E00-\\u9FA5-]+");
 
+    private static final Pattern AMBIGUOUS_UNDERSCORE = Pattern.compile("_(?=[_$.-])");
+    private static final Pattern ESCAPE = Pattern.compile("_[_-]");
+
     private static final int MAX_DEPTH = 8;
     private static final int MAX_ELEMENTS = 2_000;
 
@@ -56,10 +59,17 @@ final class Xml {
         xml.append("</").append(name).append('>');
     }
 
+    /** Escapes as Java's clients do, but an underscore only where they would misread it. Other clients take names as they are. */
     private static JsonObject withXmlNames(JsonObject metadata) {
-        JsonObject usable = metadata.copy();
+        JsonObject usable = new JsonObject();
+        metadata.forEach(pair -> usable.put(
+                AMBIGUOUS_UNDERSCORE.matcher(pair.getKey()).replaceAll("__").replace("$", "_-"), pair.getValue()));
         usable.getMap().keySet().removeIf(key -> !NAME.matcher(key).matches());
         return usable;
+    }
+
+    private static String unescape(String name) {
+        return ESCAPE.matcher(name).replaceAll(found -> found.group().equals("__") ? "_" : "\\$");
     }
 
     /** Returns an element with a text. */
@@ -123,7 +133,7 @@ final class Xml {
                         ended.put("$", text.toString());
                     }
                     String value = text.toString().isBlank() ? "" : text.toString();
-                    open.element().put(reader.getLocalName(), ended.isEmpty() ? value : ended);
+                    open.element().put(unescape(reader.getLocalName()), ended.isEmpty() ? value : ended);
                 }
                 default -> {}
             }

@@ -35,7 +35,7 @@ class DeltaLogTest {
     private long revision;
 
     private final class Agent {
-        final DeltaLog log = new DeltaLog(8 << 10);
+        final DeltaLog log = new DeltaLog(8 << 10, false);
         final Readers readers = new Readers(random, 100);
 
         DeltaLog.State update() {

@@ -4,13 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceInstance;
+import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,14 +38,14 @@ class InstanceInfoTest {
     /** Passes through the encoding of the store. */
     private static ServiceInstance stored(JsonObject given) {
         ServiceInstance instance =
-                InstanceInfo.parse(new Fields(given), false, 5).toInstance();
+                InstanceInfo.parse(new Fields(given), false, 5).toInstance("10.0.0.5");
         return InstanceRecord.decode(
                 InstanceRecord.instanceKey(instance.service(), instance.id()),
                 InstanceRecord.encode(instance).encode());
     }
 
     private static JsonObject shown(ServiceInstance instance) {
-        Application application = Application.of(ServiceView.of(instance.service(), 1, List.of(instance)));
+        Application application = Application.of(ServiceView.of(instance.service(), 1, List.of(instance)), false);
         return application.instances().get(0).toJson(application.name(), false);
     }
 
@@ -51,9 +55,9 @@ class InstanceInfoTest {
             {'status':'UNKNOWN'}                                                            | 10.0.0.5:80 critical {}
             {'status':'STARTING'}                                                           | 10.0.0.5:80 starting {}
             {'status':'OUT_OF_SERVICE'}                                                     | 10.0.0.5:80 draining {}
-            {'ipAddr':'0.0.0.0'}                                                            | h:80 passing {}
-            {'ipAddr':'not an address'}                                                     | h:80 passing {}
-            {'securePort':{'$':8,'@enabled':'true'}}                                        | 10.0.0.5:80 passing {https=8}
+            {'securePort':{'$':80,'@enabled':'true'},'metadata':{'secure':'no'}}            | 10.0.0.5:80 passing {https=80}
+            {'securePort':{'$':-1,'@enabled':'false'},'metadata':{'a__b$':'1'}}             | 10.0.0.5:80 passing {}
+            {'securePort':{'$':8,'@enabled':'true'}}                                        | 10.0.0.5:8 passing {https=8, http=80}
             {'securePort':{'$':8,'@enabled':'true'},'port':{'$':80,'@enabled':'false'}}     | 10.0.0.5:8 passing {}
             {'metadata':{'secure':'true'}}                                                  | 10.0.0.5:80 passing {}
             """)
@@ -66,6 +70,36 @@ class InstanceInfoTest {
         JsonObject throughXml = shown(stored(Xml.decode(Xml.encode(shown)).getJsonObject("instance")));
         shown.getJsonObject("metadata").getMap().remove("a b");
         assertEquals(shown, throughXml);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.9, 127.0.0.1, 10.0.0.9",
+        "[fd00::1], 172.17.0.2, fd00::1",
+        "known, 172.17.0.2, known",
+        "known, 10.0.0.9, 10.0.0.9",
+        "unknown, 172.17.0.2, 172.17.0.2",
+        "unknown, 0.0.0.0, unknown",
+        "unknown, not an address, unknown"
+    })
+    void addressIsTheOneThatClientsCall(String hostName, String ipAddr, String address) {
+        HostLookup hosts = (host, port) -> host.equals("known")
+                ? Future.succeededFuture(SocketAddress.inetSocketAddress(port, "10.0.0.9"))
+                : Future.failedFuture(new UnknownHostException(host));
+        assertEquals(address, new CalledAddress(hosts).of(hostName, ipAddr).await());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/apps/A/one/, 'apps,A,one'",
+        "//v2/apps//A/one/status/, 'apps,A,one,status'",
+        "/apps/A/http://h:1, 'apps,A,http://h:1'",
+        "/apps/A/http:%2F%2Fh:1/metadata, 'apps,A,http://h:1,metadata'",
+        "/apps/A//rpc/stock/1/status, 'apps,A,/rpc/stock/1,status'",
+        "/instances/a/b, 'instances,a/b'"
+    })
+    void idKeepsItsSlashes(String path, String segments) {
+        assertEquals(segments, String.join(",", InstancePath.segments("/eureka" + path, path.replaceAll("/+", "/"))));
     }
 
     @Test
@@ -94,6 +128,7 @@ class InstanceInfoTest {
             {'dataCenterInfo':{}}           | dataCenterInfo.name has to be set
             {'status':'up and running'}     | status has to be one of
             {'port':{'$':70000}}            | with a number of 0 to 65535
+            {'instanceId':'a/status'}       | no path can name
             {'metadata':{'a':{}}}           | metadata.a has to be a string
             """)
     void namesWhatIsWrong(String changes, String message) {
@@ -126,7 +161,7 @@ class InstanceInfoTest {
                 "a:b", "1", "1st", "2", "@x", "3", "$", "<", "x><y", "4", "my_key", "</my_key>&\u0000\r\uD83D\uDE00");
         String xml = Xml.encode(JsonObject.of("metadata", metadata));
         assertEquals(
-                JsonObject.of("my_key", "</my_key>&\uFFFD\r\uD83D\uDE00"),
+                JsonObject.of("$", "<", "my_key", "</my_key>&\uFFFD\r\uD83D\uDE00"),
                 Xml.decode(xml).getJsonObject("instance").getJsonObject("metadata"));
         assertThrows(InvalidServiceException.class, () -> Xml.decode("<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>"));
     }

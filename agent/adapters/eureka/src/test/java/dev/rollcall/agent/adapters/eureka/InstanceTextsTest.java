@@ -21,7 +21,7 @@ class InstanceTextsTest {
         ServiceInstance instance = ServiceInstance.builder(name, "a", new AgentIdentity("n1", 1))
                 .address("10.0.0.1", port)
                 .build();
-        return Application.of(ServiceView.of(name, 1, List.of(instance)));
+        return Application.of(ServiceView.of(name, 1, List.of(instance)), false);
     }
 
     /** Encodes a list, and checks each text against a new one. */

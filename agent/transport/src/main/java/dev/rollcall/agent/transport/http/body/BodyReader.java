@@ -8,8 +8,12 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.ext.web.RoutingContext;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
+import java.util.zip.GZIPInputStream;
 
 /**
  * Reads the body of a request. The body handler of Vert.x does not fit: it parses the body as a form if curl declares it
@@ -37,8 +41,30 @@ public record BodyReader(BodyMemory memory, int maxBytes) {
      * with a {@link RejectedException} if the body is too large or too slow.
      */
     public <T> Future<T> read(RoutingContext context, Function<byte[], Future<T>> task) {
+        return read(context, declaredLength(context.request()), task);
+    }
+
+    /** Like {@link #read}, for a body that may be compressed with gzip. Such a one counts as the largest, and has the same limit. */
+    public <T> Future<T> readInflated(RoutingContext context, Function<byte[], Future<T>> task) {
+        return "gzip".equalsIgnoreCase(context.request().getHeader(HttpHeaders.CONTENT_ENCODING))
+                ? read(context, maxBytes, body -> task.apply(inflate(body)))
+                : read(context, task);
+    }
+
+    private byte[] inflate(byte[] body) {
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(body))) {
+            byte[] inflated = in.readNBytes(maxBytes + 1);
+            if (inflated.length > maxBytes) {
+                throw tooLarge(inflated.length);
+            }
+            return inflated;
+        } catch (IOException damaged) {
+            throw new RejectedException(400, "the body is not gzip, which its Content-Encoding says");
+        }
+    }
+
+    private <T> Future<T> read(RoutingContext context, long length, Function<byte[], Future<T>> task) {
         HttpServerRequest request = context.request();
-        long length = declaredLength(request);
         if (length > maxBytes) {
             return Future.failedFuture(tooLarge(length));
         }

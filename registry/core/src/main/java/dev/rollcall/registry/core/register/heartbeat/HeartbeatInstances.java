@@ -1,7 +1,6 @@
 package dev.rollcall.registry.core.register.heartbeat;
 
 import dev.rollcall.registry.core.liveness.Prober;
-import dev.rollcall.registry.core.register.OverrideChange;
 import dev.rollcall.registry.core.register.RequestFailedException;
 import dev.rollcall.registry.core.register.RequestFailedException.Kind;
 import dev.rollcall.registry.core.register.StoreWriter;
@@ -22,11 +21,13 @@ import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +38,9 @@ import org.slf4j.LoggerFactory;
  * before its lease ends. Services and ids are labels. Thread-safe; futures complete on the caller's context.
  */
 public final class HeartbeatInstances {
+
+    /** Each adds two operations to the transactions of its instance. */
+    public static final int MAX_ALIASES = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatInstances.class);
     private static final long TABLE_TIMEOUT_MS = 2_000;
@@ -65,12 +69,22 @@ public final class HeartbeatInstances {
      * The key of an instance, as it was read.
      *
      * @param record null unless the instance exists and sends heartbeats
+     * @param permitted the aliases that the request may add
      */
     private record Stored(
             String service,
             String id,
             @Nullable Pair pair,
-            @Nullable HeartbeatRecord record) {
+            @Nullable HeartbeatRecord record,
+            List<String> permitted) {
+
+        Stored permitting(List<String> aliases) {
+            return new Stored(service, id, pair, record, aliases);
+        }
+
+        List<String> aliases() {
+            return record == null ? List.of() : record.aliases();
+        }
 
         String key() {
             return InstanceRecord.instanceKey(service, id);
@@ -112,17 +126,22 @@ public final class HeartbeatInstances {
     /**
      * Registers an instance or replaces its definition, and completes when lookups at this agent show it. It counts as a heartbeat.
      *
+     * @param aliases further names under which it is listed, with distinct labels
      * @param isOutdated whether the given instance is older than a stored one, which then stays
-     * @param initial applies unless an operator has drained the instance
      */
     public Future<Void> register(
-            ServiceInstance given, Predicate<ServiceInstance> isOutdated, OverrideChange initial, Sender sender) {
-        return update(given.service(), given.id(), stored -> {
-            HeartbeatRecord before = stored.own();
-            HeartbeatRecord defined = before == null
-                    ? new HeartbeatRecord(given, InstanceOverride.NONE, false)
-                    : (isOutdated.test(before.reported()) ? before : before.registered(given)).alive(now());
-            HeartbeatRecord next = defined.override().maintenance() == null ? defined.with(initial) : defined;
+            ServiceInstance given,
+            List<String> aliases,
+            Predicate<ServiceInstance> isOutdated,
+            StatusRule rule,
+            Sender sender) {
+        return update(given.service(), given.id(), read -> {
+            HeartbeatRecord before = read.own();
+            boolean outdated = before != null && isOutdated.test(before.reported());
+            Stored stored = outdated ? read : read.permitting(aliases);
+            HeartbeatRecord next = before != null && outdated
+                    ? before.alive(now())
+                    : registered(before, given, rule).withAliases(aliases);
             boolean sameTtl = before != null
                     && before.reported().ttlSeconds() == next.reported().ttlSeconds();
             return (sameTtl ? renew(stored) : Future.succeededFuture(false))
@@ -130,6 +149,16 @@ public final class HeartbeatInstances {
                     .onSuccess(written -> processes.heardFrom(next.reported(), sender))
                     .compose(revision -> shown(stored, revision));
         });
+    }
+
+    private HeartbeatRecord registered(@Nullable HeartbeatRecord before, ServiceInstance given, StatusRule rule) {
+        if (before == null) {
+            StatusRule.Decision first = rule.decide(given, null, false);
+            return new HeartbeatRecord(first.reported(), InstanceOverride.NONE, false, List.of()).with(first.change());
+        }
+        StatusRule.Decision next =
+                rule.decide(given, before.reported(), before.alive(now()).isDrained());
+        return before.registered(next.reported()).alive(now()).with(next.change());
     }
 
     private Future<Long> writeWithNewLease(Stored stored, HeartbeatRecord next) {
@@ -179,25 +208,25 @@ public final class HeartbeatInstances {
         });
     }
 
-    /** Changes the override of an instance, and returns the instance; empty if there is none that sends heartbeats. */
-    public Future<Optional<ServiceInstance>> override(
-            String service, String id, OverrideChange change, StoreWriter writer) {
-        return update(service, id, stored -> {
+    /** Changes the status or the override of an instance, and returns the instance; empty if there is none that sends heartbeats. */
+    public Future<Optional<ServiceInstance>> override(String service, String id, StatusRule rule, StoreWriter writer) {
+        return updateOriginal(service, id, stored -> {
             HeartbeatRecord record = stored.record();
             if (record == null) {
                 return Future.succeededFuture(Optional.empty());
             }
-            HeartbeatRecord next = record.with(change);
+            StatusRule.Decision decision = rule.decide(record.reported(), record.reported(), record.isDrained());
+            HeartbeatRecord next = record.with(decision);
             Future<Long> written = next.equals(record)
                     ? Future.succeededFuture(stored.revision())
-                    : put(stored, next, checked(stored, next, change.reason()), stored.lease(), writer);
+                    : put(stored, next, checked(stored, next, decision.change().reason()), stored.lease(), writer);
             return written.compose(revision -> shown(stored, revision)).map(Optional.of(next.listed()));
         });
     }
 
     /** Whether an instance exists and sends heartbeats. */
     public Future<Boolean> has(String service, String id) {
-        return update(service, id, stored -> Future.succeededFuture(stored.record() != null));
+        return updateOriginal(service, id, stored -> Future.succeededFuture(stored.record() != null));
     }
 
     /**
@@ -207,7 +236,7 @@ public final class HeartbeatInstances {
      * @param user for the history; empty without authentication
      */
     public Future<Void> deregister(String service, String id, Predicate<ServiceInstance> isMeant, String user) {
-        return update(service, id, stored -> {
+        return updateOriginal(service, id, stored -> {
             HeartbeatRecord record = stored.required();
             if (!isMeant.test(record.reported())) {
                 return Future.succeededFuture();
@@ -245,13 +274,35 @@ public final class HeartbeatInstances {
         CompareAndRetry retry = new CompareAndRetry(
                 ATTEMPTS,
                 () -> new RequestFailedException(Kind.UNAVAILABLE, service + "/" + id + " keeps changing: try again"));
-        return loop.call(() -> retry.run(() -> reader.find(InstanceRecord.instanceKey(service, id))
+        return loop.call(() -> retry.run(() -> read(service, id).compose(attempt)));
+    }
+
+    /** Like {@link #update}. A request for the copy under an alias applies to its original. */
+    private <T> Future<T> updateOriginal(String service, String id, Function<Stored, Future<T>> attempt) {
+        return update(service, id, stored -> {
+            InstanceName claimed = Aliases.originalOf(stored.pair());
+            if (claimed == null) {
+                return attempt.apply(stored);
+            }
+            return read(claimed.service(), claimed.id()).compose(original -> {
+                HeartbeatRecord record = original.record();
+                boolean confirms = record != null
+                        && record.aliases().stream()
+                                .anyMatch(alias ->
+                                        Aliases.keyOf(record.reported(), alias).equals(stored.key()));
+                return attempt.apply(confirms ? original : stored);
+            });
+        });
+    }
+
+    private Future<Stored> read(String service, String id) {
+        return reader.find(InstanceRecord.instanceKey(service, id))
                 .map(found -> new Stored(
                         service,
                         id,
                         found.orElse(null),
-                        found.map(HeartbeatRecord::decode).orElse(null)))
-                .compose(attempt)));
+                        found.map(HeartbeatRecord::decode).orElse(null),
+                        List.of()));
     }
 
     /** Writes a record under the lease that it has, unless it is unchanged. Returns its revision. */
@@ -270,7 +321,10 @@ public final class HeartbeatInstances {
     }
 
     private Future<Long> put(Stored stored, HeartbeatRecord record, String value, long lease, StoreWriter writer) {
-        return commit(stored.key(), stored.revision(), InstanceWrites.put(record.listed(), value, lease), writer)
+        ServiceInstance listed = record.listed();
+        List<Op> writes = InstanceWrites.put(listed, value, lease);
+        return Aliases.of(reader, listed, lease, stored.aliases(), record.aliases(), stored.permitted())
+                .compose(copies -> commit(new Compare(stored.key(), stored.revision()), writes, copies, writer))
                 .recover(cause -> cause instanceof KeyValueException refused && refused.isLeaseNotFound()
                         ? CompareAndRetry.conflict()
                         : Future.failedFuture(cause));
@@ -297,11 +351,17 @@ public final class HeartbeatInstances {
     }
 
     private Future<Long> delete(Stored stored, long revision) {
-        return commit(stored.key(), revision, InstanceWrites.delete(stored.service(), stored.id()), this::txn);
+        List<Op> writes = InstanceWrites.delete(stored.service(), stored.id());
+        return Aliases.of(reader, stored.required().reported(), 0, stored.aliases(), List.of(), List.of())
+                .compose(copies -> commit(new Compare(stored.key(), revision), writes, copies, this::txn));
     }
 
-    private Future<Long> commit(String key, long revision, List<Op> writes, StoreWriter writer) {
-        return loop.timed(writer.write(List.of(new Compare(key, revision)), writes))
+    private Future<Long> commit(Compare unchanged, List<Op> writes, Aliases.Writes copies, StoreWriter writer) {
+        List<Compare> conditions = new ArrayList<>(copies.conditions());
+        conditions.add(unchanged);
+        List<Op> all =
+                Stream.concat(writes.stream(), copies.operations().stream()).toList();
+        return loop.timed(writer.write(conditions, all))
                 .compose(result -> CompareAndRetry.ifWritten(result.succeeded(), result.revision()));
     }
 

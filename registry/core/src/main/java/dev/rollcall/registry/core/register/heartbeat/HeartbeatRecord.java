@@ -13,6 +13,7 @@ import dev.rollcall.registry.model.Status;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param reported the instance as its process has registered it
  * @param portClosed whether an agent has seen its process end, and no heartbeat has arrived since
+ * @param aliases further names of its service, see {@link Aliases}
  */
-record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, boolean portClosed) {
+record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, boolean portClosed, List<String> aliases) {
 
     private static final String FIELD = "heartbeat";
 
@@ -44,7 +46,10 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
                             .withReason(own.text("reason"))
                             .withLiveness(listed.liveness().withPortOpen(own.flag("portOpen"))))
                     .build();
-            return new HeartbeatRecord(reported, listed.details().override(), own.flag("portClosed"));
+            List<String> aliases = own.texts("aliases").stream()
+                    .limit(HeartbeatInstances.MAX_ALIASES)
+                    .toList();
+            return new HeartbeatRecord(reported, listed.details().override(), own.flag("portClosed"), aliases);
         } catch (InvalidServiceException foreign) {
             return null;
         }
@@ -60,6 +65,9 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
                 .put("portClosed", portClosed);
         if (reported.liveness().portOpen()) {
             own.put("portOpen", true);
+        }
+        if (!aliases.isEmpty()) {
+            own.put("aliases", new JsonArray(aliases));
         }
         JsonObject record = InstanceRecord.encode(listed()).put(FIELD, own);
         return (note.isEmpty() || record.containsKey("reason") ? record : record.put("reason", note)).encode();
@@ -86,12 +94,13 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
 
     /** Returns the record after the end of its process. */
     HeartbeatRecord ended() {
-        return new HeartbeatRecord(reported.withLiveness(reported.liveness().withPortOpen(false)), override, true);
+        return new HeartbeatRecord(
+                reported.withLiveness(reported.liveness().withPortOpen(false)), override, true, aliases);
     }
 
     /** Returns the record after a sign of life. It has no owner with a timer, so its overrides also end here. */
     HeartbeatRecord alive(Instant now) {
-        return new HeartbeatRecord(reported, override.at(now), false);
+        return new HeartbeatRecord(reported, override.at(now), false, aliases);
     }
 
     /** Returns the record with a new registration, which keeps the override and the user who has set it. */
@@ -104,23 +113,46 @@ record HeartbeatRecord(ServiceInstance reported, InstanceOverride override, bool
         Liveness liveness =
                 next.liveness().withPortOpen(served && next.status() == Status.CRITICAL && next.port() != 0);
         return new HeartbeatRecord(
-                next.withDetails(next.details().withUsers(users).withLiveness(liveness)), override, portClosed);
+                next.withDetails(next.details().withUsers(users).withLiveness(liveness)),
+                override,
+                portClosed,
+                aliases);
+    }
+
+    HeartbeatRecord withAliases(List<String> names) {
+        return new HeartbeatRecord(reported, override, portClosed, names);
+    }
+
+    /** Returns the record with a status that an operator has set, which no rule of protection may overrule. */
+    HeartbeatRecord with(StatusRule.Decision decision) {
+        if (decision.reported().equals(reported)) {
+            return with(decision.change());
+        }
+        HeartbeatRecord changed = with(decision.change());
+        ServiceInstance next = decision.reported();
+        return new HeartbeatRecord(
+                next.withDetails(next.details().withUsers(changed.users())), changed.override, portClosed, aliases);
+    }
+
+    boolean isDrained() {
+        return override.maintenance() != null;
     }
 
     /** As for the instance of an agent, the end of a drain also ends one that the process has reported. */
     HeartbeatRecord with(OverrideChange change) {
         InstanceOverride changed = override.change(change.set(), change.ended());
         if (change.ended().contains(InstanceOverride.Part.DRAIN) && reported.status() == Status.DRAINING) {
-            return new HeartbeatRecord(withStatus(drainedBy(change.user()), Status.PASSING, ""), changed, portClosed);
+            return new HeartbeatRecord(
+                    withStatus(drainedBy(change.user()), Status.PASSING, ""), changed, portClosed, aliases);
         }
         boolean drainChanges = !Objects.equals(changed.maintenance(), override.maintenance());
-        return new HeartbeatRecord(drainChanges ? drainedBy(change.user()) : reported, changed, portClosed);
+        return new HeartbeatRecord(drainChanges ? drainedBy(change.user()) : reported, changed, portClosed, aliases);
     }
 
     /** Returns the last record of an instance. One that vanishes while it has traffic would count as lost. */
     HeartbeatRecord deregistered(String user) {
         ServiceInstance leaving = withStatus(drainedBy(user), Status.DRAINING, "deregistration requested");
-        return new HeartbeatRecord(leaving, InstanceOverride.NONE, false);
+        return new HeartbeatRecord(leaving, InstanceOverride.NONE, false, aliases);
     }
 
     private ServiceInstance drainedBy(String user) {

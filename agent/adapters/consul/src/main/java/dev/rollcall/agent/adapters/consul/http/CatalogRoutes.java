@@ -292,8 +292,8 @@ record CatalogRoutes(
         String node = near.equals("_agent") ? agent.name() : near;
         return view.instances().stream()
                 .sorted(Comparator.comparing(
-                                (ServiceInstance one) -> !one.agent().id().equalsIgnoreCase(node))
-                        .thenComparing(one -> one.agent().id(), String.CASE_INSENSITIVE_ORDER)
+                                (ServiceInstance one) -> !one.node().equalsIgnoreCase(node))
+                        .thenComparing(one -> one.node(), String.CASE_INSENSITIVE_ORDER)
                         .thenComparing(ServiceInstance::registeredId, String.CASE_INSENSITIVE_ORDER))
                 .map(ServiceEntry.in(view, agent.datacenter(), view.index()));
     }

@@ -158,7 +158,7 @@ record CatalogView(
         Set<String> settled = new HashSet<>(hosts.keySet());
         for (ServiceView view : some) {
             for (ServiceInstance instance : view.instances()) {
-                String name = instance.agent().id();
+                String name = instance.node();
                 if (!settled.contains(name) && addNode(instance, view.index(), nodes)) {
                     settled.add(name);
                 }
@@ -170,7 +170,7 @@ record CatalogView(
     private boolean addNode(ServiceInstance instance, long index, SortedMap<String, Node> nodes) {
         boolean ofAgent = !instance.details().external();
         Node node = nodes.compute(
-                instance.agent().id(),
+                instance.node(),
                 (name, known) -> known == null || (ofAgent && known.agent() == Agent.NONE && !hosts.containsKey(name))
                         ? Node.of(instance, datacenter, index)
                         : known);

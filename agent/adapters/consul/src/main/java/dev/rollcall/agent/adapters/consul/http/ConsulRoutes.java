@@ -230,7 +230,10 @@ public final class ConsulRoutes {
     private static void nameWildcard(RoutingContext context, String path) {
         int parameter = path.indexOf(':');
         if (parameter >= 0) {
-            String given = context.normalizedPath();
+            // Normalizing would merge the slashes of an id such as /rpc/stock/1.
+            String sent = context.request().path();
+            String given =
+                    path.endsWith(":id") && sent.regionMatches(0, path, 0, parameter) ? sent : context.normalizedPath();
             if (given.length() < parameter) {
                 throw new RejectedException(404, "unknown path " + given);
             }

@@ -35,7 +35,7 @@ record Node(String name, String address, String datacenter, long index, NodeStat
         String address = details.agentAddress().isEmpty() ? instance.address() : details.agentAddress();
         Agent agent = details.external() || details.imported() ? Agent.NONE : Agent.ALIVE;
         String site = instance.site().isEmpty() ? datacenter : instance.site();
-        return new Node(instance.agent().id(), address, site, index, NodeState.decode(details.node()), agent);
+        return new Node(instance.node(), address, site, index, NodeState.decode(details.node()), agent);
     }
 
     /** Returns the id that was given, or one that depends only on the name. */

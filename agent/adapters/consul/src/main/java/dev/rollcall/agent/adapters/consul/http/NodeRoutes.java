@@ -161,7 +161,7 @@ record NodeRoutes(
     }
 
     private static Predicate<ServiceInstance> isOn(String node) {
-        return instance -> instance.agent().id().equalsIgnoreCase(node);
+        return instance -> instance.node().equalsIgnoreCase(node);
     }
 
     /** Passes on the node with the name or the id in the path, or null, and a view in memory that has all its instances. */

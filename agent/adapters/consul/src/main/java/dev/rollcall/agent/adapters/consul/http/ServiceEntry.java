@@ -47,13 +47,11 @@ record ServiceEntry(
         Map<String, String> siteOfNode = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         if (list.instances().stream().anyMatch(one -> !one.site().isEmpty())) {
             list.instances()
-                    .forEach(one ->
-                            siteOfNode.merge(one.agent().id(), one.site(), BinaryOperator.minBy(String::compareTo)));
+                    .forEach(one -> siteOfNode.merge(one.node(), one.site(), BinaryOperator.minBy(String::compareTo)));
         }
         return instance -> {
             ServiceEntry entry = of(instance, datacenter, index);
-            return instance.site()
-                            .equals(siteOfNode.getOrDefault(instance.agent().id(), ""))
+            return instance.site().equals(siteOfNode.getOrDefault(instance.node(), ""))
                     ? entry
                     : new ServiceEntry(instance, entry.attributes, entry.node.withSiteInName(), index, Map.of(), false);
         };

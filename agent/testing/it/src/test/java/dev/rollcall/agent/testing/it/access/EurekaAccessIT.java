@@ -33,6 +33,25 @@ class EurekaAccessIT {
                 Who.ANONYMOUS, port, request, "Authorization", "Basic " + encoded, "Accept", "application/json");
     }
 
+    /** The owner of a service can write any record of it, and then make a voter change that. */
+    private void forgeAlias(String root) {
+        Who owner = callers.logIn(port, "shop", "shop");
+        String key = "{'key':<rollcall/instances/shop/s1>}";
+        JsonObject stored =
+                callers.etcd(owner, port, "kv/range", key).getJsonArray("kvs").getJsonObject(0);
+        JsonObject record = new JsonObject(
+                new String(Base64.getDecoder().decode(stored.getString("value")), StandardCharsets.UTF_8));
+        record.getJsonObject("heartbeat").put("aliases", JsonArray.of("web"));
+        record.getJsonObject("eureka").put("vipAddress", "web");
+        String value = Base64.getEncoder().encodeToString(record.encode().getBytes(StandardCharsets.UTF_8));
+        callers.etcd(
+                Who.withToken(root), port, "kv/put", key.replace("}", ",'ignore_lease':true,'value':'" + value + "'}"));
+        assertEquals(
+                200, as("shop:shop", "PUT /eureka/apps/SHOP/s1/metadata?a=b").statusCode());
+        assertEquals(
+                0, EurekaInstances.in(as("x:" + root, "GET /eureka/vips/web")).count());
+    }
+
     @Test
     void passwordsAndTokensCountAndNoTeamTakesTheNameOfAnother(@TempDir Path directory) {
         List<String> flags = List.of(
@@ -46,10 +65,7 @@ class EurekaAccessIT {
             agent.start();
             callers.awaitStatus(200, Who.LOCAL, port, "GET /readyz");
             JsonObject shop = EurekaInstances.of("shop", "s1", "127.0.0.1", 1, 3_600);
-            assertEquals(
-                    204,
-                    as("any:thing", EurekaInstances.register(shop.copy().put("vipAddress", "web")))
-                            .statusCode());
+            assertEquals(204, as("any:thing", EurekaInstances.register(shop)).statusCode());
 
             callers.addUser(Who.LOCAL, port, "shop", "READWRITE", "rollcall/instances/shop/");
             String passwords = "--directory=" + directory.resolve("passwords");
@@ -73,11 +89,9 @@ class EurekaAccessIT {
                     callers.send(Who.LOCAL, port, heartbeat, "X-Forwarded-For", "192.0.2.1")
                             .statusCode());
 
+            forgeAlias(root);
             assertEquals(
-                    0,
-                    EurekaInstances.in(as("x:" + root, "GET /eureka/vips/web")).count());
-            assertEquals(
-                    400,
+                    403,
                     as("shop:shop", EurekaInstances.register(shop.copy().put("vipAddress", "shop,web")))
                             .statusCode());
             JsonObject web = EurekaInstances.of("web", "w1", "127.0.0.1", 1, 3_600);
@@ -90,6 +104,16 @@ class EurekaAccessIT {
                 String body = as("shop:shop", list).body();
                 assertTrue(body.contains("\"UP_1_\"") && body.contains("SHOP") && !body.contains("WEB"), body);
             }
+
+            assertEquals(
+                    204,
+                    as("x:" + root, EurekaInstances.register(shop.copy().put("vipAddress", "store")))
+                            .statusCode());
+            Await.until(
+                    "a permitted virtual address is listed",
+                    () -> EurekaInstances.in(as("x:" + root, "GET /eureka/vips/store"))
+                                    .count()
+                            == 1);
 
             callers.etcd(Who.withToken(root), port, "auth/user/changepw", "{'name':'shop','password':'a:b'}");
             Await.until(

@@ -171,7 +171,7 @@ class WritersAgainstReadersIT {
                             .sorted()
                             .toList(),
                     Reader.objects(new JsonArray(host.send("GET /v1/catalog/service/" + name)))
-                            .filter(entry -> !entry.getString("Node").equals("eureka"))
+                            .filter(entry -> !entry.getString("Node").equals(entry.getString("ServiceAddress")))
                             .map(entry -> entry.getJsonObject("ServiceTaggedAddresses")
                                     .getJsonObject("wan")
                                     .getString("Address"))

@@ -16,8 +16,12 @@ import dev.rollcall.registry.model.InstanceRecord;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -27,6 +31,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -176,13 +181,98 @@ class EurekaIT {
                         .getJsonArray("endpoints")
                         .size());
 
-        send(200, voter, "DELETE /eureka/apps/WEB/h%3Aweb%3A1/status");
+        send(200, voter, "DELETE /eureka/apps/WEB/h%3Aweb%3A1/status?value=UP");
         callers.ok(voter, "drain", "web/own", "--undo", "--endpoints=127.0.0.1:" + voter);
         awaitLists("h:web:1=UP own=UP");
         callers.ok(voter, "split", "web", "old=0", "--endpoints=127.0.0.1:" + voter);
         awaitLists("h:web:1=UP own=OUT_OF_SERVICE");
         send(200, ports.get(2), "DELETE /eureka/apps/WEB/h:web:1");
         awaitLists("own=UP");
+    }
+
+    private void awaitPorts(String service, String expected) {
+        for (int port : ports) {
+            Await.until(
+                    service + " at " + port + " has " + expected,
+                    () -> new JsonObject(callers.send(Who.LOCAL, port, "GET /v1/services/" + service)
+                                    .body())
+                            .getJsonArray("endpoints", new JsonArray()).stream()
+                                    .map(one -> ((JsonObject) one)
+                                            .getInteger("port")
+                                            .toString())
+                                    .sorted()
+                                    .collect(Collectors.joining(" "))
+                                    .equals(expected));
+        }
+    }
+
+    @Test
+    void instanceIsFoundUnderItsVirtualAddresses() {
+        JsonObject first = EurekaInstances.of("billing-app", "http://h:1", "127.0.0.1", 1, 3_600);
+        register(voter, first.put("vipAddress", "billing,pay").put("status", "STARTING"));
+        register(
+                voter,
+                EurekaInstances.of("billing-v2", "http://h:1", "127.0.0.1", 2, 3_600)
+                        .put("vipAddress", "billing"));
+        awaitPorts("billing", "2");
+        send(200, ports.get(2), "PUT /eureka/apps/BILLING-APP/http://h:1/status?value=UP");
+        send(200, ports.get(1), "PUT /eureka/apps/BILLING-APP/http://h:1");
+        awaitPorts("billing", "1 2");
+        awaitLists("http://h:1=UP http://h:1=UP");
+
+        String copy = new JsonObject(send(200, voter, "GET /v1/services/pay").body())
+                .getJsonArray("endpoints")
+                .getJsonObject(0)
+                .getString("id");
+        callers.ok(voter, "drain", "pay/" + copy, "--endpoints=127.0.0.1:" + ports.get(2));
+        awaitPorts("billing", "2");
+        awaitPorts("billing-app", "");
+        send(200, voter, "DELETE /eureka/apps/BILLING-APP/http://h:1/status?value=UP");
+        register(voter, first.put("vipAddress", "pay").put("status", "UP").put("lastDirtyTimestamp", 2_000));
+        awaitPorts("pay", "1");
+        awaitPorts("billing", "2");
+        send(200, voter, "DELETE /eureka/apps/BILLING-APP/http://h:1");
+        awaitPorts("pay", "");
+    }
+
+    @Test
+    void takesACompressedBatchAndIdsOfConsulWithSlashes() throws Exception {
+        JsonObject web = EurekaInstances.of("web", "w1", "127.0.0.1", 1, 3_600);
+        JsonObject item = JsonObject.of("action", "Register", "appName", "WEB", "id", "w1", "instanceInfo", web);
+        assertEquals(
+                200,
+                sendCompressed(
+                        JsonObject.of("replicationList", JsonArray.of(item)).encode()));
+        assertEquals(413, sendCompressed(" ".repeat(2 << 20)));
+        awaitLists("w1=UP");
+        assertTrue(new JsonObject(send(200, voter, "GET /eureka/apps").body())
+                        .getJsonObject("applications")
+                        .getString("versions__delta")
+                        .transform(Long::parseLong)
+                <= Integer.MAX_VALUE);
+        assertTrue(send(200, voter, "GET /v1/catalog/node/127.0.0.1").body().contains("w1"));
+
+        send(200, voter, Callers.register("stock", "/rpc/stock/1"));
+        send(200, voter, "PUT /v1/agent/check/pass//rpc/stock/1-ttl");
+        send(200, voter, "PUT /v1/agent/service/deregister//rpc/stock/1");
+        awaitLists("w1=UP");
+    }
+
+    private int sendCompressed(String batch) throws Exception {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+            out.write(batch.getBytes(StandardCharsets.UTF_8));
+        }
+        HttpRequest request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + voter + "/eureka/peerreplication/batch/"))
+                .header("Content-Encoding", "gzip")
+                .POST(HttpRequest.BodyPublishers.ofByteArray(packed.toByteArray()))
+                .build();
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .build()
+                .send(request, HttpResponse.BodyHandlers.discarding())
+                .statusCode();
     }
 
     @Test

@@ -1,0 +1,57 @@
+package dev.rollcall.agent.adapters.eureka;
+
+import dev.rollcall.agent.transport.net.HostAddress;
+import dev.rollcall.registry.core.store.HostLookup;
+import dev.rollcall.registry.model.HostPort;
+import dev.rollcall.registry.model.InvalidServiceException;
+import io.netty.util.NetUtil;
+import io.vertx.core.Future;
+import io.vertx.core.net.SocketAddress;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the address of a registration. Eureka's clients call {@code hostName}, and {@code ipAddr} can be that of a loopback interface or
+ * a bridge. So {@code ipAddr} counts only if the name leads to it, or leads nowhere. Thread-safe.
+ */
+record CalledAddress(HostLookup hosts) {
+    private static final long TIMEOUT_MS = 2_000;
+
+    /** Throws {@link InvalidServiceException} if neither is an address. */
+    Future<String> of(String hostName, String ipAddr) {
+        String name = hostName.replaceFirst("^\\[(.*)]$", "$1");
+        String ip = usable(ipAddr);
+        if (ip == null) {
+            return Future.succeededFuture(HostPort.requireHost("ipAddr is no address, and hostName", name));
+        }
+        String host = usable(name);
+        if (host == null || NetUtil.createByteArrayFromIpAddressString(host) != null) {
+            return Future.succeededFuture(host == null ? ip : host);
+        }
+        return hosts.resolveAll(host, 1)
+                .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .map(found -> leadsElsewhere(host, found, ip) ? host : ip)
+                .otherwise(ip);
+    }
+
+    /** Debian gives a host's own name a loopback address, which tells nothing of what other hosts resolve. */
+    private static boolean leadsElsewhere(String host, List<SocketAddress> found, String ip) {
+        List<String> addresses = found.stream().map(SocketAddress::hostAddress).toList();
+        boolean isOwnName = addresses.stream().allMatch(HostAddress::isLoopback)
+                && !HostAddress.isLoopback(host)
+                && HostAddress.isAssigned(ip)
+                && !HostAddress.isLoopback(ip);
+        return !addresses.contains(ip) && !isOwnName;
+    }
+
+    /** Returns null for a placeholder. */
+    private static @Nullable String usable(String given) {
+        try {
+            String host = HostPort.requireHost("host", given);
+            return HostPort.problemOf(host).isEmpty() ? host : null;
+        } catch (InvalidServiceException placeholder) {
+            return null;
+        }
+    }
+}
