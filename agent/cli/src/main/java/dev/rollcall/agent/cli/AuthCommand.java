@@ -8,6 +8,8 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.model.KeyRule;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.AuthEnableRequest;
@@ -31,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,6 +46,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             AuthCommand.Init.class,
             AuthCommand.GrantService.class,
+            AuthCommand.GrantKeys.class,
             AuthCommand.GrantSync.class,
             AuthCommand.GrantSite.class,
             AuthListCommand.class,
@@ -144,6 +148,7 @@ final class AuthCommand {
             addRole(ROOT, List.of());
             user(ROOT, ROOT);
             user(voter, addRole(Roles.ofVoters()));
+            grantKeyRules(voter);
             change(EtcdError.ROLE_EXISTS, EtcdMethod.AUTH_ENABLE, AuthEnableRequest.getDefaultInstance());
             lines.add(
                     describeIfOperator() == null
@@ -151,6 +156,18 @@ final class AuthCommand {
                             : "authentication is enabled; while it was not, any client could copy the key of the authority or add a user: run"
                                     + " 'rollcall certs rotate', and check 'rollcall auth list'");
             report(JsonObject.of("enabled", true));
+        }
+
+        private void grantKeyRules(String role) {
+            List<KeyRule> rules;
+            try (BlockingEtcdClient calls = etcdClient()) {
+                rules = KeyRuleCommand.Stored.read(calls).rules();
+            }
+            addRole(
+                    role,
+                    rules.stream()
+                            .flatMap(rule -> Stream.ofNullable(KeyRuleCommand.permissionFor(rule.prefix(), rules)))
+                            .toList());
         }
     }
 
@@ -228,6 +245,54 @@ final class AuthCommand {
                 }
                 revoke(role, permission);
             }
+        }
+    }
+
+    @Command(
+            name = "grant-keys",
+            description =
+                    "Lets a user or the programs of a host use the etcd keys with a prefix, such as those of a framework.",
+            footer = {"", "Example: rollcall auth grant-keys orders.rpc/ --for host:app1"})
+    static final class GrantKeys extends Change implements Runnable {
+        @Parameters(paramLabel = "PREFIX", description = "of the keys")
+        private String prefix = "";
+
+        @Option(
+                names = "--for",
+                required = true,
+                paramLabel = "USER",
+                description = "new or existing user, or host:NAME")
+        private String user = "";
+
+        @Option(names = "--read-only", description = "for clients that only look up")
+        private boolean readOnly;
+
+        @Option(names = "--off", description = "ends the grant")
+        private boolean off;
+
+        @Override
+        public void run() {
+            requireUser(user);
+            refuseIf(!prefix.matches("(?s).*[!-~]"), "the prefix has to end with a slash or another ASCII character");
+            refuseIf(
+                    KeyRule.isReserved(prefix)
+                            || "rollcall/".startsWith(prefix)
+                            || "rollcall-voters/".startsWith(prefix),
+                    "the prefix has Rollcall's own keys: use grant-service");
+            if (!off) {
+                user(user, addRole(Roles.ofKeys(prefix, !readOnly)));
+            }
+            for (boolean writes : List.of(true, false)) {
+                if (off || writes == readOnly) {
+                    String role = Roles.ofKeys(prefix, writes).getName().toStringUtf8();
+                    var revoke =
+                            AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role);
+                    change(EtcdError.ROLE_NOT_GRANTED, EtcdMethod.USER_REVOKE_ROLE, revoke.build());
+                }
+            }
+            String right = off ? "has no grant for" : readOnly ? "may read" : "may read and write";
+            lines.add("user " + user + " " + right + " the keys below " + PlainText.escape(prefix));
+            report(JsonObject.of("user", user, "prefix", prefix));
         }
     }
 

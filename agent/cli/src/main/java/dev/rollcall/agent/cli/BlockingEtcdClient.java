@@ -114,8 +114,11 @@ final class BlockingEtcdClient implements AutoCloseable {
 
     /** Passes all keys with a prefix to a consumer. Each page is of the revision at which it is read. */
     void scan(String prefix, Consumer<KeyValue> consumer) {
-        RangeRequest.Builder request =
-                KeyRange.prefix(ByteString.copyFromUtf8(prefix)).request().setLimit(PAGE_KEYS);
+        scan(KeyRange.prefix(ByteString.copyFromUtf8(prefix)).request(), consumer);
+    }
+
+    void scan(RangeRequest.Builder request, Consumer<KeyValue> consumer) {
+        request.setLimit(PAGE_KEYS);
         RangeResponse page;
         do {
             page = call(EtcdMethod.RANGE, request.build(), RangeResponse.parser());

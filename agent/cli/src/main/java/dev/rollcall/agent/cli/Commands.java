@@ -55,6 +55,8 @@ public final class Commands implements CommandEntry {
             SplitCommand.class,
             FailoverCommand.class,
             ProtectCommand.class,
+            AdoptCommand.class,
+            PublishCommand.class,
             SiteCommand.class,
             RunCommand.class,
             TemplateCommand.class,

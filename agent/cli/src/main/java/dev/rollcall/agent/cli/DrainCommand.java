@@ -170,6 +170,7 @@ final class DrainCommand extends RemoteCommand implements Runnable {
         if (!undo) {
             out().flush();
             LastInstances.warn(agentHttp(), drained, this::report);
+            LastInstances.warnOfKeys(agentHttp(), drained, this::report);
         }
     }
 

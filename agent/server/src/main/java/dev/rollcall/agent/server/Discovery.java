@@ -14,6 +14,7 @@ import dev.rollcall.agent.adapters.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.adapters.http.discovery.ForecastRoutes;
 import dev.rollcall.agent.adapters.http.discovery.SiteRoutes;
 import dev.rollcall.agent.adapters.http.history.HistoryRoutes;
+import dev.rollcall.agent.adapters.http.instances.ProgramKeyRoutes;
 import dev.rollcall.agent.adapters.http.operator.MemberList;
 import dev.rollcall.agent.adapters.xds.XdsService;
 import dev.rollcall.agent.discovery.access.AccessPolicy;
@@ -285,6 +286,7 @@ public final class Discovery {
                 consul::mountOn,
                 consulKeys::mountOn,
                 new SiteRoutes(table, table.sites(), catalog, operations.reader(), gate)::mountOn,
+                new ProgramKeyRoutes(table, operations.reader(), gate)::mountOn,
                 new ForecastRoutes(table.status(), table.sites(), catalog, operations.agentRoutes(), gate)::mountOn,
                 operations.agentRoutes()::mountOn);
         return new Routes(

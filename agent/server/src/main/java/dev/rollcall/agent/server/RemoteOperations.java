@@ -24,8 +24,10 @@ import dev.rollcall.registry.core.history.ActiveFailovers;
 import dev.rollcall.registry.core.history.Deletions;
 import dev.rollcall.registry.core.history.History;
 import dev.rollcall.registry.core.imports.AbandonedImports;
+import dev.rollcall.registry.core.imports.keys.FrameworkKeys;
 import dev.rollcall.registry.core.imports.sites.SiteImporters;
 import dev.rollcall.registry.core.register.InstanceRequests;
+import dev.rollcall.registry.core.register.LocalModes;
 import dev.rollcall.registry.core.register.LocalNode;
 import dev.rollcall.registry.core.register.LocalServices;
 import dev.rollcall.registry.core.register.Presence;
@@ -33,9 +35,11 @@ import dev.rollcall.registry.core.register.external.ExternalChecker;
 import dev.rollcall.registry.core.register.external.ExternalNodes;
 import dev.rollcall.registry.core.register.external.ExternalServices;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
+import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.EndpointTable;
+import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.StandaloneTable;
 import dev.rollcall.registry.core.table.TableStatus;
@@ -120,6 +124,10 @@ final class RemoteOperations {
         history.whileRecorder(elected -> agents.start(), agents::stop);
         AbandonedImports imports = new AbandonedImports(loop, stores.own());
         history.whileRecorder(elected -> imports.start(), imports::stop);
+        FrameworkKeys frameworks = frameworks(loop, stores.own(), table, services.modes(), gate);
+        pool.add(Part.FRAMEWORK_KEYS, frameworks::heapBytes);
+        history.electAlsoForRules(reader);
+        history.whileRecorder(frameworks::start, frameworks::stop);
         ActiveFailovers failovers = new ActiveFailovers(new TimedStore(loop, stores.own()), table.all());
         history.whileRecorder(failovers::start, failovers::stop);
         this.deletions = new Deletions(
@@ -183,6 +191,10 @@ final class RemoteOperations {
         metrics.counter("rollcall_heartbeat_ports_closed_total", heartbeats::closedPorts)
                 .help(
                         "Instances of Eureka's clients that this agent has taken out of traffic because their process had ended.");
+        metrics.gauge("rollcall_adopted_keys_skipped", frameworks::skipped)
+                .help("Keys below adopted prefixes that are no instances; 0 unless this agent records the history.");
+        metrics.gauge("rollcall_framework_keys_bytes", frameworks::heapBytes)
+                .help("Memory of the keys that are adopted or published; 0 unless this agent records the history.");
         metrics.gauge("rollcall_imports_abandoned", imports::count)
                 .help("Sources of imported instances whose sync is gone; 0 unless this agent records the history.");
     }
@@ -207,6 +219,17 @@ final class RemoteOperations {
 
     private static Probes probes(EventLoop loop) {
         return new Probes(loop, HostResolver.ofSuspects(loop.vertx())::resolve);
+    }
+
+    private FrameworkKeys frameworks(EventLoop loop, KeyValue store, Lookup table, LocalModes modes, Gate gate) {
+        var options = new FrameworkKeys.Options(
+                config.identity().agentId(),
+                gate::isAuthenticationEnabled,
+                same -> new Probes(same, HostLookup.ofAll(HostResolver.ofEndpoints(same.vertx())::resolveAll)),
+                (target, listener) -> FrameworkKeys.follow(table, gate.isAuthenticationEnabled(), target, listener),
+                modes.drainDelayMs(),
+                HeapShares.ofThisProcess().frameworkKeyBytes());
+        return new FrameworkKeys(loop, store, options);
     }
 
     private SiteImporters importers(EventLoop loop, KeyValue store, Sites linked) {

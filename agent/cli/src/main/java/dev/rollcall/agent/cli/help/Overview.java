@@ -16,7 +16,7 @@ public final class Overview {
             new Group("Check the cluster", "doctor status members agents support-bundle"),
             new Group("Change the cluster", "member move-leader snapshot site"),
             new Group("Secure it", "invite login logout revoke audit certs auth token"),
-            new Group("Use the store", "kv import export"),
+            new Group("Use the store", "kv import export adopt publish"),
             new Group("This program", "help version completion man archive"));
 
     private Overview() {}

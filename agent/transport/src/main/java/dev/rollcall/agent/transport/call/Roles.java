@@ -96,6 +96,15 @@ public final class Roles {
         return prefix(Permission.Type.READ, "rollcall/");
     }
 
+    public static Permission readable(String prefix) {
+        return prefix(Permission.Type.READ, prefix);
+    }
+
+    /** Returns the role for the keys that a framework reads, or also writes. */
+    public static Role ofKeys(String prefix, boolean writes) {
+        return role((writes ? "keys:" : "read-keys:") + prefix, List.of(writes ? writable(prefix) : readable(prefix)));
+    }
+
     public static Permission writable(String prefix) {
         return prefix(Permission.Type.READWRITE, prefix);
     }

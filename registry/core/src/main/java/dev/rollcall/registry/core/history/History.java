@@ -6,14 +6,17 @@ import dev.rollcall.registry.core.election.RecorderElection.Delay;
 import dev.rollcall.registry.core.history.RecordingSession.Limits;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValueException;
+import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.AllServices;
 import dev.rollcall.registry.core.table.Suspects;
 import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.core.table.records.Freshness;
+import dev.rollcall.registry.model.KeyRule;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -41,6 +44,7 @@ public final class History {
     private static final Limits LIMITS = new Limits(Math.min(MAX_PENDING, HistoryMemory.MAX_ENTRIES), CHECK_MS);
     private static final long FIRST_INSTANCE_MS = 500;
     private static final long SAVED_LISTS_CHECK_MS = 250;
+    private static final long RULES_DELAY_MS = 1_000;
     private static final long RETRY_MS = 5_000;
     /** Members take over first: they have the store and run all the time. */
     private static final Delay MEMBER_DELAY = new Delay(0, 1_000);
@@ -56,6 +60,8 @@ public final class History {
     private Future<Void> ready = Future.succeededFuture();
     private Supplier<Future<Boolean>> otherWork = () -> Future.succeededFuture(false);
     private @Nullable Future<Boolean> hasOtherWork;
+    private @Nullable KeyValue rulesStore;
+    private @Nullable KeyMirror rules;
     private boolean closed;
 
     /**
@@ -95,7 +101,12 @@ public final class History {
 
     /** Takes part in the election of the recorder as soon as there are instances. */
     public void start() {
-        ready.onSuccess(ignored -> loop.run(this::awaitInstances));
+        ready.onSuccess(ignored -> loop.run(() -> {
+            awaitInstances();
+            if (!firstInstance.future().isComplete() && rulesStore != null) {
+                loop.after(RULES_DELAY_MS, this::awaitRules);
+            }
+        }));
     }
 
     /** Adds the instances to a table that were lost together before it held their service, see {@link EarlierLosses}. Precedes its start. */
@@ -132,6 +143,7 @@ public final class History {
         }
         long revision = emptyRevision.getAsLong();
         if (revision == 0 || hasOtherWork()) {
+            endAwaitingRules();
             election.start();
             firstInstance.tryComplete();
         } else {
@@ -140,6 +152,21 @@ public final class History {
             }
             loop.after(revision == UNKNOWN ? RETRY_MS : FIRST_INSTANCE_MS, this::awaitInstances);
         }
+    }
+
+    /** A rule can precede the first instance. The watch begins late, because most agents soon learn that there are instances. */
+    private void awaitRules() {
+        if (closed || firstInstance.future().isComplete() || rulesStore == null) {
+            return;
+        }
+        Runnable found = () -> hasOtherWork = Future.succeededFuture(true);
+        rules = KeyMirror.ofKeys(
+                loop,
+                rulesStore,
+                List.of(KeyRule.KEY),
+                (revision, changes) -> changes.stream().findAny().ifPresent(change -> found.run()),
+                (revision, keys) -> keys.stream().findAny().ifPresent(key -> found.run()));
+        rules.start();
     }
 
     /** One response is enough, because later work begins with an instance. */
@@ -152,10 +179,18 @@ public final class History {
         return Boolean.TRUE.equals(hasOtherWork.result());
     }
 
+    private void endAwaitingRules() {
+        if (rules != null) {
+            rules.close();
+            rules = null;
+        }
+    }
+
     /** Writes the last changes and lets another agent take over. The future never fails. */
     public Future<Void> stop() {
         return loop.call(() -> {
             closed = true;
+            endAwaitingRules();
             return recorder.finish().transform(ignored -> election.close());
         });
     }
@@ -173,6 +208,11 @@ public final class History {
     /** Holds the election without instances too, if the recorder has other work. Must precede {@link #start}. */
     public void electAlsoIf(Supplier<Future<Boolean>> hasWork) {
         otherWork = hasWork;
+    }
+
+    /** Holds the election as soon as a store has {@link KeyRule}s. Must precede {@link #start}. */
+    public void electAlsoForRules(KeyValue reader) {
+        rulesStore = reader;
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.rollcall.registry.core.imports;
 
+import dev.rollcall.registry.core.register.InstanceRequest;
 import dev.rollcall.registry.core.store.InstanceWrites;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
@@ -31,8 +32,19 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
     /** An instance has two keys, and etcd allows 128 operations. */
     private static final int BATCH = 60;
 
-    /** @param revision of the stored record; 0 if there is none */
-    record Write(ServiceInstance instance, long revision, boolean deletes) {
+    /**
+     * @param revision of the stored record; 0 if there is none
+     * @param request in the record; null for none
+     */
+    record Write(
+            ServiceInstance instance,
+            long revision,
+            boolean deletes,
+            @Nullable InstanceRequest request) {
+        Write(ServiceInstance instance, long revision, boolean deletes) {
+            this(instance, revision, deletes, null);
+        }
+
         /** The history and the protection take an instance for lost unless it was draining before its deletion. */
         Write draining(String reason) {
             return new Write(instance.withStatus(Status.DRAINING), revision, false).withReason(reason);
@@ -51,10 +63,11 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
         }
 
         Stream<Op> operations() {
-            return (deletes
-                            ? InstanceWrites.delete(instance.service(), instance.id())
-                            : InstanceWrites.put(instance, 0))
-                    .stream();
+            if (deletes) {
+                return InstanceWrites.delete(instance.service(), instance.id()).stream();
+            }
+            String record = InstanceRecord.encode(instance).encode();
+            return InstanceWrites.put(instance, request == null ? record : request.addTo(record), 0).stream();
         }
     }
 
@@ -65,7 +78,9 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
         if (instance == null || !instance.details().imported()) {
             return null;
         }
-        return instance.agent().id().equals(source) ? new Write(instance, pair.modRevision(), false) : null;
+        return instance.agent().id().equals(source)
+                ? new Write(instance, pair.modRevision(), false, InstanceRequest.in(pair.value()))
+                : null;
     }
 
     /** @param taken gets each instance whose id another owner has */
@@ -99,7 +114,7 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
         return loop.withTimeout(CALL_TIMEOUT_MS, store.txn(conditions, writes, reads));
     }
 
-    /** Returns the writes that are still needed, with the revisions that the store has. An invalid record has no owner. */
+    /** Returns the writes that are still needed, with the revisions that the store has. An invalid record has no owner. A request is neither repeated nor overwritten: its record leads to another attempt. */
     private List<Write> remaining(List<Write> batch, List<Pair> found, Consumer<ServiceInstance> taken) {
         Map<String, Pair> pairs = found.stream().collect(Collectors.toMap(Pair::key, pair -> pair));
         List<Write> remaining = new ArrayList<>();
@@ -108,7 +123,9 @@ record ImportWriter(EventLoop loop, KeyValue store, String source, List<Compare>
             ServiceInstance stored = InstanceRecord.decodeOrNull(pair.key(), pair.value());
             if (stored != null && own(source, pair) == null) {
                 taken.accept(stored);
-            } else if (write.deletes() || !write.instance().equals(stored)) {
+            } else if (write.request() == null
+                    && (stored == null || InstanceRequest.in(pair.value()) == null)
+                    && (write.deletes() || !write.instance().equals(stored))) {
                 remaining.add(new Write(write.instance(), pair.modRevision(), write.deletes()));
             }
         }

@@ -2,6 +2,7 @@ package dev.rollcall.registry.core.imports;
 
 import dev.rollcall.registry.core.election.RecorderElection;
 import dev.rollcall.registry.core.imports.ImportWriter.Write;
+import dev.rollcall.registry.core.register.InstanceRequest;
 import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
@@ -42,12 +43,21 @@ public final class Importer {
 
     private static final RecorderElection.Delay DELAY = new RecorderElection.Delay(0, 200);
 
+    private static final KeyMirror.Load IGNORED = new KeyMirror.Load() {
+        @Override
+        public void add(List<Change> page) {}
+
+        @Override
+        public void complete(long revision) {}
+    };
+
     private final EventLoop loop;
     private final KeyValue store;
     private final Options options;
     private final Source source;
     private final ReconcileQueue queue;
     private final ImportedWarmUps warmUps;
+    private final ImportedOverrides overrides;
     private final KeyMirror records;
     private final KeyMirror stateMirror;
     private final Map<String, String> notes = new HashMap<>();
@@ -88,6 +98,16 @@ public final class Importer {
 
         /** The result of {@link Importer#isActive} may have changed. */
         void electionChanged();
+
+        /** Returns the reply to a request for an instance. */
+        default InstanceRequest accept(ServiceInstance instance, InstanceRequest request) {
+            return request.accept(List.of(), 0);
+        }
+
+        /** Returns a receiver for a new list of the records of other owners, and for their changes. */
+        default KeyMirror.Load others() {
+            return IGNORED;
+        }
     }
 
     public Importer(EventLoop loop, KeyValue store, Options options, Source source) {
@@ -97,6 +117,7 @@ public final class Importer {
         this.source = source;
         this.queue = new ReconcileQueue(loop, this::reconcile, source::written);
         this.warmUps = new ImportedWarmUps(loop, queue::add);
+        this.overrides = new ImportedOverrides(loop, queue::add);
         KeyMirror.Listener listener =
                 (at, changes) -> Objects.requireNonNull(stored).apply(changes, queue::add);
         this.records = KeyMirror.ofRange(loop, store, InstanceRecord.INSTANCES, listener, Records::new);
@@ -124,6 +145,7 @@ public final class Importer {
     public Future<Void> close() {
         closed = true;
         warmUps.clear();
+        overrides.clear();
         records.close();
         stateMirror.close();
         return election == null ? Future.succeededFuture() : election.close();
@@ -146,6 +168,16 @@ public final class Importer {
 
     public boolean isActive() {
         return elected != null;
+    }
+
+    /** Whether this importer is elected, and has tried to write all that it knows. */
+    public boolean hasCaughtUp() {
+        return elected != null && stored != null && queue.isIdle();
+    }
+
+    /** Returns the key that makes an agent look for the instances of a source. Delete it when the source ends for good. */
+    public static String stateKey(String source) {
+        return ImportState.key(source);
     }
 
     /** Returns short texts by service that outlast this importer. {@link Source#instancesOf} may change them. */
@@ -210,6 +242,7 @@ public final class Importer {
     private void setElected(@Nullable Compare fence) {
         elected = fence;
         warmUps.clear();
+        overrides.clear();
         source.electionChanged();
         reconcileAll();
     }
@@ -255,11 +288,17 @@ public final class Importer {
                 source.instancesOf(service, unwanted.values().stream().map(Write::instance));
         Function<String, @Nullable ServiceInstance> storedById =
                 id -> unwanted.containsKey(id) ? unwanted.get(id).instance() : null;
-        for (ServiceInstance wanted : warmUps.apply(service, ofSource, storedById)) {
-            Write known = unwanted.remove(wanted.id());
+        for (ServiceInstance own : warmUps.apply(service, ofSource, storedById)) {
+            Write known = unwanted.remove(own.id());
             if (known == null) {
-                added.add(new Write(wanted, 0, false));
-            } else if (!known.instance().equals(wanted)) {
+                added.add(new Write(own, 0, false));
+                continue;
+            }
+            ServiceInstance wanted = overrides.apply(own, known);
+            InstanceRequest request = known.request();
+            if (request != null && request.reply() == null) {
+                changed.add(new Write(wanted, known.revision(), false, source.accept(wanted, request)));
+            } else if (request != null || !known.instance().equals(wanted)) {
                 changed.add(new Write(wanted, known.revision(), false));
             }
         }
@@ -296,6 +335,7 @@ public final class Importer {
     /** The stored records of this source, by service and id. */
     private final class Records implements KeyMirror.Load {
         final Map<String, Map<String, Write>> services = new HashMap<>();
+        private final KeyMirror.Load others = source.others();
 
         void apply(List<Change> changes, Consumer<String> affected) {
             for (Change change : changes) {
@@ -303,6 +343,9 @@ public final class Importer {
                 String[] name = key.substring(InstanceRecord.INSTANCES.length()).split("/", 2);
                 Write own = ImportWriter.own(options.name(), change.pair());
                 Map<String, Write> known = services.get(name[0]);
+                if (own == null) {
+                    others.add(List.of(change));
+                }
                 if (own != null) {
                     services.computeIfAbsent(name[0], service -> new TreeMap<>())
                             .put(own.instance().id(), own);
@@ -322,6 +365,7 @@ public final class Importer {
         @Override
         public void complete(long revision) {
             stored = this;
+            others.complete(revision);
             reconcileAll();
         }
     }

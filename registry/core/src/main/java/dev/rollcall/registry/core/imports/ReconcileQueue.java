@@ -43,6 +43,11 @@ public final class ReconcileQueue {
         }
     }
 
+    /** Whether no task runs or waits, except for retries. */
+    public boolean isIdle() {
+        return waiting.isEmpty() && running.isEmpty();
+    }
+
     private void startNext() {
         if (running.size() < MAX_RUNNING) {
             waiting.stream().filter(key -> !running.contains(key)).findFirst().ifPresent(this::start);

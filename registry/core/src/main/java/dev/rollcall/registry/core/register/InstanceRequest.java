@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param reply null until the owner has accepted the request; then the state of the checks, or empty
  * @param drainDelayMs that of the owner, once it has accepted the request
  */
-record InstanceRequest(
+public record InstanceRequest(
         String id,
         OverrideChange change,
         String publicKey,
@@ -33,7 +33,7 @@ record InstanceRequest(
     private static final int MAX_REPLY_CHARACTERS = 16 << 10;
 
     /** Returns the request in an instance record; null if there is none, or if it is not valid. */
-    static @Nullable InstanceRequest in(String record) {
+    public static @Nullable InstanceRequest in(String record) {
         if (!record.contains('"' + FIELD + '"')) {
             return null;
         }
@@ -50,7 +50,7 @@ record InstanceRequest(
     }
 
     /** Returns a record with this request in place of any other. */
-    String addTo(String record) {
+    public String addTo(String record) {
         JsonObject json = change.encode().put("id", id).put("publicKey", publicKey);
         if (reply != null) {
             json.put("reply", reply).put("drainDelayMs", drainDelayMs);
@@ -65,7 +65,7 @@ record InstanceRequest(
     }
 
     /** Returns this request with the reply of an owner that has these checks and this drain delay. */
-    InstanceRequest accept(List<CheckView> checks, long delayMs) {
+    public InstanceRequest accept(List<CheckView> checks, long delayMs) {
         String sealed =
                 publicKey.isEmpty() ? "" : SealedText.seal(toJson(checks).encode(), publicKey);
         return new InstanceRequest(id, change, publicKey, sealed, delayMs);

@@ -11,6 +11,7 @@ import dev.rollcall.registry.core.store.KeyValueException;
 import dev.rollcall.registry.core.store.mirror.KeyMirror;
 import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.ReadBarrier;
+import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.platform.loop.EventLoop;
@@ -141,7 +142,7 @@ public final class InstanceRequests {
     }
 
     private static JsonArray open(SealedText receiver, Pair accepted) {
-        if (InstanceRecord.decode(accepted.key(), accepted.value()).details().imported()) {
+        if (takesNoRequests(InstanceRecord.decode(accepted.key(), accepted.value()))) {
             return new JsonArray();
         }
         try {
@@ -150,6 +151,11 @@ public final class InstanceRequests {
         } catch (GeneralSecurityException | DecodeException forged) {
             throw unavailable("the reply of the instance's agent is not valid: try again");
         }
+    }
+
+    /** Of all importers, only that of adopted keys is an agent. */
+    private static boolean takesNoRequests(ServiceInstance instance) {
+        return instance.details().imported() && !instance.agent().equals(AgentIdentity.ADOPTED);
     }
 
     private static RequestFailedException unavailable(String message) {
@@ -231,7 +237,7 @@ public final class InstanceRequests {
             }
             ServiceInstance instance = InstanceRecord.decode(key, record.value());
             String agent = instance.agent().id();
-            if (instance.details().imported()) {
+            if (takesNoRequests(instance)) {
                 if (request.publicKey().isEmpty()) {
                     throw conflict(name + " is imported from " + agent
                             + ": change it there, or move its traffic with 'rollcall split'");

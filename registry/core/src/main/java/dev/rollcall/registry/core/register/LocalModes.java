@@ -180,7 +180,7 @@ public final class LocalModes {
         return loop.call(() -> registrations.require(service, id).override(change));
     }
 
-    long drainDelayMs() {
+    public long drainDelayMs() {
         return drainDelayMs;
     }
 

@@ -35,7 +35,7 @@ public record OverrideChange(InstanceOverride set, Set<Part> ended, String reaso
      * Returns the change with its times on the clock of the receiver, so that each part lasts as long as the sender has meant. A
      * small difference of the clocks is the time in transit, and leaves the requested end as it is.
      */
-    OverrideChange receivedAt(Instant now) {
+    public OverrideChange receivedAt(Instant now) {
         Map<Part, Origin> parts = new HashMap<>(set.parts());
         parts.replaceAll((part, sent) -> {
             if (sent.until() == null) {

@@ -81,7 +81,7 @@ public final class RenewedLease {
     }
 
     /** Stops renewing the lease without revoking it, and returns its id. */
-    long detach() {
+    public long detach() {
         long detached = id;
         id = 0;
         if (keeper != null) {

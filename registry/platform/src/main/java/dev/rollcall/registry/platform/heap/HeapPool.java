@@ -21,6 +21,7 @@ public final class HeapPool {
         CATALOG,
         REGISTRATIONS,
         EXTERNAL_SERVICES,
+        FRAMEWORK_KEYS,
         AGENTS,
         STREAMS,
         XDS

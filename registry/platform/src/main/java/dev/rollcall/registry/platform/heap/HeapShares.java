@@ -141,6 +141,11 @@ public record HeapShares(long heapBytes, long acceptedRequestBytes) {
         return heapBytes / 12;
     }
 
+    /** The keys of frameworks at the agent that adopts and publishes them, with their records. They are part of the pool. */
+    public long frameworkKeyBytes() {
+        return heapBytes / 3;
+    }
+
     /** An encoded event that is kept for further event streams. */
     public long sharedEventBytes() {
         return heapBytes / 128;

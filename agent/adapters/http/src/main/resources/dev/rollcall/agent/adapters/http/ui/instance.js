@@ -96,7 +96,7 @@ export function instanceCard(card, actions) {
       h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
       instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
       !actions && h('span', { class: 'mark', title: 'Only its own site can change it' }, `copy from ${instance.site}`),
-      actions && !instance.imported && h('span', { class: 'buttons' },
+      actions && (!instance.imported || instance.agent.id === 'etcd-keys') && h('span', { class: 'buttons' },
         h('button', { onclick: () => actions.change(instance) }, 'Weight and tags'),
         h('button', { onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
     instance.unconfirmed && h('p', { class: 'doubt' }, h('strong', {}, 'Unconfirmed. '), doubtText(instance.unconfirmed),

@@ -68,6 +68,7 @@ class OpenApiIT {
             PUT /v1/services/web/split {'split':{'blue':10,'green':0},'force':true}
             PUT /v1/services/web/protect {'below':50}
             GET /v1/services/web/protect
+            GET /v1/services/web/keys
             GET /v1/services/web/split
             GET /v1/forecast?lost=a
             PUT /v1/services/web/failover {'to':['west'],'below':2,'returnAfterSeconds':5,'tags':['blue'],'force':true}

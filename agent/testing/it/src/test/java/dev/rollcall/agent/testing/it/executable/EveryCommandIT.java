@@ -100,6 +100,7 @@ class EveryCommandIT {
         prints("--agent-user web", "auth grant-service", "web --directory=DIR");
         prints("\"grants\"", "auth grant-service", "web team-* --json --directory=DIR");
         prints("--user rollcall-sync", "auth grant-sync", "web --directory=DIR");
+        prints("may read and write", "auth grant-keys", "own.rpc/ --for=keys --directory=DIR");
         environment.put(
                 "ROLLCALL_USER",
                 "root:" + Files.readString(directory.resolve("root.password")).strip());
@@ -168,6 +169,10 @@ class EveryCommandIT {
         prints("no split", "split", "web --reset");
         prints("50%", "protect", "web --below=50%");
         prints("keeps no failing", "protect", "web --off");
+        prints("go-zero", "adopt", "own.rpc/ --format=go-zero");
+        prints("kratos", "publish", "web --format=kratos");
+        prints("removed", "publish", "web --off");
+        prints("removed", "adopt", "own.rpc/ --off");
         prints("draining", "drain", "web/web-1 --for=1h");
         prints("passing", "drain", "web/web-1 --undo");
         prints("web", "services confirm", "web");
