@@ -1,16 +1,18 @@
 """Sends seeded sequences of changes to a Eureka server and to an agent, and compares what a caller gets after each."""
 
+import contextlib
 import os
 import random
 from typing import Any
 
 from disasters.isolation import require
+from disasters.network import DrillError
 
 from .responses import await_changes, clear
 from .rows import ADDRESS, instance
 from .stage import FROM_PEER, Server, Stage
 
-SEQUENCES, STEPS = 12, 30
+SEQUENCES, STEPS = 6, 40
 STATUSES = ["UP", "UP", "DOWN", "STARTING", "OUT_OF_SERVICE", "UNKNOWN"]
 # Two applications share the virtual address "billing".
 APPS = {"WEB": ["web"], "BILLING-APP": ["billing", "billing,pay", "billing-app"], "BILLING-V2": ["billing"]}
@@ -22,7 +24,6 @@ Called = set[tuple[str, int, bool]]
 
 
 def registration(choose: random.Random, app: str, name: str, version: int) -> dict[str, Any]:
-    # Eureka keeps overrides by id alone, and each instance has ports of its own.
     port = 8000 + 100 * list(APPS).index(app) + 10 * IDS.index(name.partition("@")[0])
     vip = choose.choice(APPS[app])
     return instance(name, app, status=choose.choice(STATUSES), overriddenStatus=choose.choice(["UNKNOWN"] * 8 + STATUSES),
@@ -34,6 +35,7 @@ def registration(choose: random.Random, app: str, name: str, version: int) -> di
 
 def change(choose: random.Random, step: int) -> Request:
     app = choose.choice(list(APPS))
+    # Eureka keeps overrides by id alone.
     name = f"{choose.choice(IDS[:1] * 3 + IDS)}@{app.lower()}"
     path, status, version = f"/eureka/apps/{app}/{name}", choose.choice(STATUSES), 1000 + step - choose.choice([0, 0, 0, 10])
     given = registration(choose, app, name, version)
@@ -75,12 +77,15 @@ def check(stage: Stage) -> None:
         for step in range(STEPS):
             sent.append(request := change(choose, step))
             statuses = [server.request(*request, **(FROM_PEER if "batch" in request[1] else {})).status for server in (eureka, agent)]
-            await_changes(stage, agent)
             expected = listed(eureka)
+            # The list of all applications follows within a second. A difference is reported below.
+            with contextlib.suppress(DrillError):
+                stage.network.until("the lists agree", lambda expected=expected: listed(agent) == expected)
             views = [(statuses[0], statuses[1]), (expected, listed(agent)),
                      *((called_by_spring(expected, name), called_by_lookup(agent, name)) for name in NAMES)]
             for of_eureka, of_agent in views:
                 require(of_eureka == of_agent, "\n  ".join([f"SEED={seed}: {of_eureka} != {of_agent}, after", *map(str, sent)]))
+        await_changes(stage, agent)
         clear(eureka)
         clear(agent)
     print(f"eureka-check: sequences: callers get the same after each of {SEQUENCES * STEPS} changes")

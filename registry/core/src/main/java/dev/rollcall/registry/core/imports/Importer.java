@@ -300,6 +300,8 @@ public final class Importer {
                 changed.add(new Write(wanted, known.revision(), false, source.accept(wanted, request)));
             } else if (request != null || !known.instance().equals(wanted)) {
                 changed.add(new Write(wanted, known.revision(), false));
+            } else {
+                stored.share(known, wanted);
             }
         }
         for (Write gone : unwanted.values()) {
@@ -354,6 +356,15 @@ public final class Importer {
                     services.remove(name[0], Map.of());
                     affected.accept(name[0]);
                 }
+            }
+        }
+
+        /** Replaces a decoded record by the equal instance of the source, which saves its memory and each further comparison. */
+        @SuppressWarnings("ReferenceEquality")
+        void share(Write known, ServiceInstance equal) {
+            if (known.instance() != equal) {
+                Objects.requireNonNull(services.get(equal.service()))
+                        .put(equal.id(), new Write(equal, known.revision(), false));
             }
         }
 
