@@ -70,7 +70,7 @@ def compare(expected: dict[str, str], actual: dict[str, str]) -> Iterator[str]:
 
 def await_changes(stage: Stage, agent: Server) -> None:
     """Waits until the agent's lists have all earlier changes. They follow the store in order, so a marker that comes and goes shows that."""
-    agent.call("POST", "/eureka/apps/MARKER", instance(app="MARKER"))
+    agent.call("POST", "/eureka/apps/MARKER", instance(app="MARKER", hostName=ADDRESS))
     stage.network.until("the marker is listed", lambda: "MARKER" in agent.request("GET", "/eureka/apps").text)
     agent.call("DELETE", "/eureka/apps/MARKER/one")
     stage.network.until("the marker has left", lambda: "MARKER" not in agent.request("GET", "/eureka/apps").text)

@@ -122,8 +122,10 @@ ROWS = [
                               "PUT apps/WEB/Host.example%3Aweb%3A8080", "DELETE apps/WEB/Host.example%3Aweb%3A8080", "GET apps/WEB"]),
     Row("an id with other characters", [register("a b+ü"), "GET apps/WEB/a%20b+%C3%BC", "PUT apps/WEB/a%20b%2B%C3%BC"]),
     Row("a placeholder in ipAddr", [register(ipAddr="0.0.0.0", hostName=ADDRESS), READ]),
-    Row("an instance-id under MyOwn", [register(ABSENT, dataCenterInfo=MY_OWN | {"metadata": {"instance-id": "own"}}), "PUT apps/WEB/host",
-                                       register(ABSENT, "DB", dataCenterInfo=MY_OWN | {"metadata": {"instance-id": ""}}), "PUT apps/DB/host"]),
+    *(Row(f"the instance-id '{own}' under MyOwn",
+          [("POST apps/WEB", XML.replace("<instanceId>one</instanceId>", "")
+            .replace("</name>", f"</name><metadata><instance-id>{own}</instance-id></metadata>")), "PUT apps/WEB/host", "DELETE apps/WEB/host"])
+      for own in ("own", "")),
     Row("a fraction, and ports as Python has them", [register(lastDirtyTimestamp=1000.5, port={"$": 8080, "@enabled": 1},
                                                               securePort={"$": -1, "@enabled": 0}), READ, HEARTBEAT]),
     Row("escaped keys in XML", [("POST apps/WEB", XML.replace("<note>a &amp; b</note>", "<a__b>1</a__b><c_-d>2</c_-d>")), READ],

@@ -78,7 +78,7 @@ def check(stage: Stage) -> None:
             sent.append(request := change(choose, step))
             statuses = [server.request(*request, **(FROM_PEER if "batch" in request[1] else {})).status for server in (eureka, agent)]
             expected = listed(eureka)
-            # The list of all applications follows within a second. A difference is reported below.
+            # A difference that lasts is reported below.
             with contextlib.suppress(DrillError):
                 stage.network.until("the lists agree", lambda expected=expected: listed(agent) == expected)
             views = [(statuses[0], statuses[1]), (expected, listed(agent)),

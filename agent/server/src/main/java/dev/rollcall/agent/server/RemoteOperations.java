@@ -225,7 +225,7 @@ final class RemoteOperations {
         var options = new FrameworkKeys.Options(
                 config.identity().agentId(),
                 gate::isAuthenticationEnabled,
-                same -> new Probes(same, HostLookup.ofAll(HostResolver.ofEndpoints(same.vertx())::resolveAll)),
+                same -> new Probes(same, HostLookup.ofAll(HostResolver.ofChecks(same.vertx(), 1)::resolveAll)),
                 (target, listener) -> FrameworkKeys.follow(table, gate.isAuthenticationEnabled(), target, listener),
                 modes.drainDelayMs(),
                 HeapShares.ofThisProcess().frameworkKeyBytes());

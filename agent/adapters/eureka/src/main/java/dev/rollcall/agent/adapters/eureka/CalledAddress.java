@@ -8,6 +8,8 @@ import io.netty.util.NetUtil;
 import io.vertx.core.Future;
 import io.vertx.core.net.SocketAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +17,18 @@ import org.jspecify.annotations.Nullable;
  * Chooses the address of a registration. Eureka's clients call {@code hostName}, and {@code ipAddr} can be that of a loopback interface or
  * a bridge. So {@code ipAddr} counts only if the name leads to it, or leads nowhere. Thread-safe.
  */
-record CalledAddress(HostLookup hosts) {
+final class CalledAddress {
     private static final long TIMEOUT_MS = 2_000;
+    private static final int MAX_OVERDUE = 64;
+
+    private final HostLookup hosts;
+
+    /** Names whose lookup has not ended in time. A Eureka server repeats a slow batch, and sends no heartbeats meanwhile. */
+    private final Set<String> overdue = ConcurrentHashMap.newKeySet();
+
+    CalledAddress(HostLookup hosts) {
+        this.hosts = hosts;
+    }
 
     /** Throws {@link InvalidServiceException} if neither is an address. */
     Future<String> of(String hostName, String ipAddr) {
@@ -29,10 +41,17 @@ record CalledAddress(HostLookup hosts) {
         if (host == null || NetUtil.createByteArrayFromIpAddressString(host) != null) {
             return Future.succeededFuture(host == null ? ip : host);
         }
-        return hosts.resolveAll(host, 1)
-                .timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        if (overdue.contains(host) || overdue.size() >= MAX_OVERDUE) {
+            return Future.succeededFuture(ip);
+        }
+        Future<List<SocketAddress>> lookup = hosts.resolveAll(host, 1);
+        return lookup.timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .map(found -> leadsElsewhere(host, found, ip) ? host : ip)
-                .otherwise(ip);
+                .otherwise(cause -> {
+                    overdue.add(host);
+                    lookup.onComplete(ended -> overdue.remove(host));
+                    return ip;
+                });
     }
 
     /** Debian gives a host's own name a loopback address, which tells nothing of what other hosts resolve. */

@@ -88,9 +88,9 @@ final class InstanceInfo {
         if (!dataCenter.has("name")) {
             throw new InvalidServiceException("dataCenterInfo.name has to be set: use MyOwn");
         }
-        String atAmazon = dataCenter.text("name").equals("Amazon")
-                ? dataCenter.child("metadata").text("instance-id")
-                : "";
+        boolean isAmazon = dataCenter.text("name").equals("Amazon")
+                || dataCenter.text("@class").endsWith(".AmazonInfo");
+        String atAmazon = isAmazon ? dataCenter.child("metadata").text("instance-id") : "";
         String ofHost = atAmazon.isEmpty() ? given.text("hostName") : atAmazon;
         String id = given.has("instanceId") ? given.text("instanceId") : ofHost;
         if (id.isEmpty() || Math.max(id.length(), given.text("app").length()) > Labels.MAX_NAME_LENGTH) {

@@ -89,6 +89,13 @@ class InstanceInfoTest {
         assertEquals(address, new CalledAddress(hosts).of(hostName, ipAddr).await());
     }
 
+    @Test
+    void silentNameServerDelaysOnlyTheFirstRegistration() {
+        CalledAddress addresses = new CalledAddress((host, port) -> Future.future(never -> {}));
+        assertEquals("10.0.0.5", addresses.of("h", "10.0.0.5").await());
+        assertEquals("10.0.0.5", addresses.of("h", "10.0.0.5").result());
+    }
+
     @ParameterizedTest
     @CsvSource({
         "/apps/A/one/, 'apps,A,one'",
