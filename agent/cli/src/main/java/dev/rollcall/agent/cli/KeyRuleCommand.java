@@ -154,7 +154,16 @@ abstract class KeyRuleCommand extends AuthCommand.Change implements Runnable {
     }
 
     private void grantVoters(List<String> prefixes, List<KeyRule> rules) {
-        List<Permission> granted = permissionsOf(TokenFormats.VOTER_USER);
+        List<Permission> granted;
+        try {
+            granted = permissionsOf(TokenFormats.VOTER_USER);
+        } catch (CommandException e) {
+            // Any user who may write the rules can adopt a prefix that the agent reads already.
+            if (String.valueOf(e.getMessage()).contains(EtcdError.PERMISSION_DENIED.text())) {
+                return;
+            }
+            throw e;
+        }
         for (String prefix : granted.isEmpty() ? List.<String>of() : prefixes) {
             Permission needed = permissionFor(prefix, rules);
             if (needed != null && !granted.contains(needed)) {

@@ -12,8 +12,8 @@ import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
 
 /**
- * Gives the programs on the host of an agent without a store a member list in which each client URL leads to that agent. Clients such as
- * go-zero replace their endpoints with those URLs, and at a voter they would lack its certificates and the user of their host.
+ * Gives the programs on the host of an agent a member list that leads to that agent. Clients such as go-zero replace their endpoints with
+ * its URLs, and at another host they would lack the certificates and the user of their own.
  *
  * @param store executes the calls
  */
@@ -30,20 +30,37 @@ public record SidecarMembers(Backend store, BooleanSupplier holdsStore) implemen
 
     @Override
     public Backend reachedAt(String url) {
-        return holdsStore.getAsBoolean()
-                ? store
-                : new UnaryInterceptor(
-                        store,
-                        (method, request, context) -> store.unary(method, request, context)
-                                .compose(response -> Requests.parseResponse(MemberListResponse.parser(), response))
-                                .map(list -> withUrl(list, url).toByteArray()));
+        return new UnaryInterceptor(
+                store,
+                (method, request, context) -> store.unary(method, request, context)
+                        .compose(response -> Requests.parseResponse(MemberListResponse.parser(), response))
+                        .map(list ->
+                                (holdsStore.getAsBoolean() ? atMember(list, url) : atClient(list, url)).toByteArray()));
     }
 
-    private static MemberListResponse withUrl(MemberListResponse list, String url) {
+    private static MemberListResponse atClient(MemberListResponse list, String url) {
         MemberListResponse.Builder changed = list.toBuilder();
         changed.getMembersBuilderList().stream()
                 .filter(member -> member.getClientURLsCount() > 0)
                 .forEach(member -> member.clearClientURLs().addClientURLs(url));
         return changed.build();
+    }
+
+    /** Operators ask a member, so its list stays. It gets one more URL if a client without TLS could use none. */
+    private static MemberListResponse atMember(MemberListResponse list, String url) {
+        boolean isUsable = hasTls(url)
+                || !list.getMembersList().stream()
+                        .flatMap(member -> member.getClientURLsList().stream())
+                        .allMatch(SidecarMembers::hasTls);
+        MemberListResponse.Builder changed = list.toBuilder();
+        changed.getMembersBuilderList().stream()
+                .filter(member ->
+                        !isUsable && member.getID() == list.getHeader().getMemberId())
+                .forEach(member -> member.addClientURLs(url));
+        return changed.build();
+    }
+
+    private static boolean hasTls(String url) {
+        return url.startsWith("https:") || url.startsWith("unixs:");
     }
 }
