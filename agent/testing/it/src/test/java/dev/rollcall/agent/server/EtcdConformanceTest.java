@@ -101,6 +101,10 @@ class EtcdConformanceTest {
 
     @Test
     void gatewayReturnsTheBytesOfEtcd() throws Exception {
-        GatewayCases.check(port);
+        if (SERVER.equals("etcd")) {
+            GatewayCases.checkEtcd(port);
+        } else {
+            GatewayCases.check(port);
+        }
     }
 }

@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /**
@@ -23,10 +24,22 @@ public final class GatewayCases {
     /** Builds of etcd differ in this space, so that no client relies on it. */
     private static final Pattern SPACE_AFTER_COMMA = Pattern.compile(", (?=[\"{\\[])");
 
+    /** Go 1.27 words errors of syntax differently from Go 1.26, whatever the release of etcd. */
+    private static final Pattern SYNTAX_ERROR = Pattern.compile("\"message\":\"invalid (character|escape sequence) .*");
+
     private GatewayCases() {}
 
     /** Sends all requests to a new store and compares the responses byte by byte. */
     public static void check(int port) throws IOException, InterruptedException {
+        check(port, text -> text);
+    }
+
+    /** The same for an etcd, which any release of Go may have compiled. */
+    public static void checkEtcd(int port) throws IOException, InterruptedException {
+        check(port, text -> SYNTAX_ERROR.matcher(text).replaceAll("an error of syntax"));
+    }
+
+    private static void check(int port, UnaryOperator<String> compared) throws IOException, InterruptedException {
         HttpClient http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         int checked = 0;
@@ -47,7 +60,7 @@ public final class GatewayCases {
             for (String line : comparable(response.body()).split("\n", -1)) {
                 actual.append('\n').append((response.statusCode() + " " + line).strip());
             }
-            assertEquals(String.join("\n", lines), actual.toString());
+            assertEquals(compared.apply(String.join("\n", lines)), compared.apply(actual.toString()));
             checked++;
         }
         assertTrue(checked > 50, "only " + checked + " cases");
