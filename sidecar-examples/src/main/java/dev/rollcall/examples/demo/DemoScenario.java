@@ -203,7 +203,7 @@ record DemoScenario(DemoCluster cast, DemoHttpClient api, ClusterView view, Step
                             .toList();
                     return instances.size() == 200 && Math.abs(Collections.frequency(instances, "orders-3") - 20) <= 4;
                 });
-        run(agent, "split orders --reset");
+        run(agent, "split orders --undo");
         endPhases(false);
     }
 

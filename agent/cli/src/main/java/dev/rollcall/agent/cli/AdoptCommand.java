@@ -69,8 +69,8 @@ final class AdoptCommand extends KeyRuleCommand {
     @Override
     public void run() {
         boolean defines = formatName != null || as != null || !services.isEmpty() || !check.isEmpty();
-        refuseIf((scan || off) && defines, "--scan and --off take no --format, --as, --services or --check");
-        refuseIf(scan && off, "use only one of --scan and --off");
+        refuseIf((scan || off) && defines, "--scan and --undo take no --format, --as, --services or --check");
+        refuseIf(scan && off, "use only one of --scan and --undo");
         refuseIf(as != null && !services.isEmpty(), "use only one of --as and --services");
         refuseIf(as != null && !Labels.isName(as), "--as takes a name of letters, digits and _ . : @ -");
         String given = prefix;

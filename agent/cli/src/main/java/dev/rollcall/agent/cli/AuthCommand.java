@@ -267,7 +267,9 @@ final class AuthCommand {
         @Option(names = "--read-only", description = "for clients that only look up")
         private boolean readOnly;
 
-        @Option(names = "--off", description = "ends the grant")
+        @Option(
+                names = {"--undo", "--off"},
+                description = "ends the grant")
         private boolean off;
 
         @Override

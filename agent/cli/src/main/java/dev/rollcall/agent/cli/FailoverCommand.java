@@ -56,7 +56,9 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
     @Option(names = "--off", description = "exempts the service from the default rule")
     private boolean off;
 
-    @Option(names = "--reset", description = "removes the rule")
+    @Option(
+            names = {"--undo", "--reset"},
+            description = "removes the rule")
     private boolean reset;
 
     @Option(names = "--force", description = "accepts a site that has no link yet")
@@ -67,7 +69,7 @@ final class FailoverCommand extends RemoteCommand implements Runnable {
         Predicate<String> given = spec().commandLine().getParseResult()::hasMatchedOption;
         long changes =
                 Stream.of(!sites.isEmpty(), off, reset).filter(chosen -> chosen).count();
-        refuseIf(changes > 1, "use only one of --to, --off and --reset");
+        refuseIf(changes > 1, "use only one of --to, --off and --undo");
         Stream<String> ofRule = Stream.of("--to", "--below", "--return-after", "--tags", "--force");
         boolean incomplete = sites.isEmpty() && ofRule.anyMatch(given);
         refuseIf(incomplete, "name the sites with --to: a new rule replaces the whole old one");

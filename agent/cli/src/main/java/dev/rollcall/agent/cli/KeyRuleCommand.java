@@ -43,7 +43,9 @@ abstract class KeyRuleCommand extends AuthCommand.Change implements Runnable {
     @Nullable
     String formatName;
 
-    @Option(names = "--off", description = "removes the rule")
+    @Option(
+            names = {"--undo", "--off"},
+            description = "removes the rule")
     boolean off;
 
     /** The rules and their report at one revision. */
@@ -91,7 +93,7 @@ abstract class KeyRuleCommand extends AuthCommand.Change implements Runnable {
                     .findFirst()
                     .ifPresent(other -> {
                         throw new CommandException(other.service() + " is published below " + other.prefix()
-                                + ": choose another prefix, or run 'rollcall publish " + other.service() + " --off'");
+                                + ": choose another prefix, or run 'rollcall publish " + other.service() + " --undo'");
                     });
             return Stream.concat(rules.stream().filter(other -> !other.place().equals(rule.place())), Stream.of(rule))
                     .sorted(Comparator.comparing(KeyRule::place))

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
             "Keeps failing instances in the lists while too few instances of a service pass their checks.",
             "It keeps those that had passed and still accept connections. Without options, the rule is shown."
         },
-        footer = {"", "Example: rollcall protect web --below 50%%", "         rollcall protect web --off"})
+        footer = {"", "Example: rollcall protect web --below 50%%", "         rollcall protect web --undo"})
 final class ProtectCommand extends RemoteCommand implements Runnable {
     private static final Pattern PERCENT = Pattern.compile("(100|[1-9][0-9]?) ?%");
 
@@ -32,12 +32,14 @@ final class ProtectCommand extends RemoteCommand implements Runnable {
             description = "applies while a smaller share of the instances pass, 1%% to 100%%")
     private @Nullable String below;
 
-    @Option(names = "--off", description = "removes the rule")
+    @Option(
+            names = {"--undo", "--off"},
+            description = "removes the rule")
     private boolean off;
 
     @Override
     public void run() {
-        refuseIf(off && below != null, "use only one of --below and --off");
+        refuseIf(off && below != null, "use only one of --below and --undo");
         refuseIf(service == null && (off || below != null), "name the service, as in rollcall protect web --below 50%");
         if (service == null) {
             list();
@@ -52,7 +54,7 @@ final class ProtectCommand extends RemoteCommand implements Runnable {
         refuseIf(
                 !percent.matches(),
                 "--below '" + text
-                        + "' is not a whole percentage from 1% to 100%, such as 50%; --off removes the rule");
+                        + "' is not a whole percentage from 1% to 100%, such as 50%; --undo removes the rule");
         return Integer.parseInt(percent.group(1));
     }
 

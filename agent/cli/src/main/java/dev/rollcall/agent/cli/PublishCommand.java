@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Example: rollcall publish orders --format go-zero --prefix orders.rpc/",
-            "         rollcall publish orders --off"
+            "         rollcall publish orders --undo"
         })
 final class PublishCommand extends KeyRuleCommand {
     @Parameters(
@@ -37,7 +37,7 @@ final class PublishCommand extends KeyRuleCommand {
 
     @Override
     public void run() {
-        refuseIf(off && formatName != null, "--off takes no --format");
+        refuseIf(off && formatName != null, "--undo takes no --format");
         String text = target;
         if (text == null) {
             refuseIf(

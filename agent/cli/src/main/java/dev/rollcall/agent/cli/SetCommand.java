@@ -17,12 +17,12 @@ import picocli.CommandLine.Parameters;
         name = "set",
         description = {
             "Overrides the weight or the tags of an instance at any agent.",
-            "The override lasts until --reset, its given end, or the end of the instance."
+            "The override lasts until --undo, its given end, or the end of the instance."
         },
         footer = {
             "",
             "Example: rollcall set orders orders-2 --weight 10 --reason canary --for 2h",
-            "         rollcall set orders/orders-2 --reset"
+            "         rollcall set orders/orders-2 --undo"
         })
 final class SetCommand extends RemoteCommand implements Runnable {
     @Parameters(index = "0", paramLabel = "SERVICE", description = "name of the service, or SERVICE/ID")
@@ -40,7 +40,9 @@ final class SetCommand extends RemoteCommand implements Runnable {
     @Option(names = "--no-tags", description = "hides all tags")
     private boolean noTags;
 
-    @Option(names = "--reset", description = "ends the whole override, also a drain")
+    @Option(
+            names = {"--undo", "--reset"},
+            description = "ends the whole override, also a drain")
     private boolean reset;
 
     @Mixin
@@ -64,8 +66,8 @@ final class SetCommand extends RemoteCommand implements Runnable {
         JsonArray newTags = noTags || !tags.isEmpty() ? new JsonArray(tags) : null;
         JsonObject request = AgentHttp.withoutNulls(
                 override.request(this).put("weight", weight).put("tags", newTags));
-        refuseIf(reset && !Set.of("reason").containsAll(request.fieldNames()), "--reset takes no other change");
-        refuseIf(!reset && request.isEmpty(), "give --weight, --tag or --reset");
+        refuseIf(reset && !Set.of("reason").containsAll(request.fieldNames()), "--undo takes no other change");
+        refuseIf(!reset && request.isEmpty(), "give --weight, --tag or --undo");
         return request;
     }
 

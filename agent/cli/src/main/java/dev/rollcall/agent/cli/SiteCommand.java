@@ -126,7 +126,8 @@ final class SiteCommand {
         void change(JsonReader sites) {
             if (get(SiteLink.DEFINITIONS + site).isEmpty()
                     && get(SiteDirectory.LINKS + site).isEmpty()) {
-                throw new CommandException("there is no link to " + site + ": see 'rollcall site list'");
+                printResult(new JsonObject(), "there is no link to " + site);
+                return;
             }
             removeLink();
             printResult(JsonObject.of("removed", site), "the link to " + site + " is removed");

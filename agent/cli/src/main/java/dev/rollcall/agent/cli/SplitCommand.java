@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "Gives the instances with a tag a share of the traffic, whatever their number.",
             "The other instances get the rest. New shares replace the whole split; without any, it is shown."
         },
-        footer = {"", "Example: rollcall split web canary=10", "         rollcall split web --reset"})
+        footer = {"", "Example: rollcall split web canary=10", "         rollcall split web --undo"})
 final class SplitCommand extends RemoteCommand implements Runnable {
     private static final Pattern SHARE = Pattern.compile("(.+)=(\\d{1,9})%?");
 
@@ -42,7 +42,9 @@ final class SplitCommand extends RemoteCommand implements Runnable {
     @Parameters(index = "1..*", paramLabel = "TAG=PERCENT", description = "share of a tag, 0 to 100")
     private List<String> shares = new ArrayList<>();
 
-    @Option(names = "--reset", description = "ends the split")
+    @Option(
+            names = {"--undo", "--reset"},
+            description = "ends the split")
     private boolean reset;
 
     @Option(names = "--force", description = "accepts a tag that no instance has yet")
@@ -50,7 +52,7 @@ final class SplitCommand extends RemoteCommand implements Runnable {
 
     @Override
     public void run() {
-        refuseIf(reset && !shares.isEmpty(), "--reset takes no shares");
+        refuseIf(reset && !shares.isEmpty(), "--undo takes no shares");
         boolean unnamed = service == null ? reset : SHARE.matcher(service).matches();
         refuseIf(unnamed, "name the service first, as in rollcall split web canary=10");
         refuseIf(force && shares.isEmpty(), "--force needs shares, such as canary=10");
@@ -122,7 +124,7 @@ final class SplitCommand extends RemoteCommand implements Runnable {
     static void warnIfIgnored(String name, JsonReader service, Consumer<String> warnings) {
         if (service.has("rulesProblem")) {
             warnings.accept("the rules of " + name + " are ignored: " + service.text("rulesProblem")
-                    + "; rollcall split " + name + " --reset removes them");
+                    + "; rollcall split " + name + " --undo removes them");
         }
     }
 }

@@ -1,5 +1,7 @@
 package dev.rollcall.registry.model;
 
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParseException;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -32,7 +34,10 @@ public class JsonReader {
         try {
             return new JsonObject(text);
         } catch (DecodeException malformed) {
-            throw new InvalidServiceException(what + " is not a JSON object");
+            // The parser's own message would quote the text, which may have secrets.
+            JsonLocation at = malformed.getCause() instanceof JsonParseException syntax ? syntax.getLocation() : null;
+            String place = at == null ? "" : " (line " + at.getLineNr() + ", column " + at.getColumnNr() + ")";
+            throw new InvalidServiceException(what + " is not a JSON object" + place);
         }
     }
 

@@ -42,7 +42,8 @@ class KeyRuleTest {
             plain       | https://user:secret@h/path                               | web h:443 100 {https=443} []
             plain       | secret                                                   | the value is neither host:port nor a URL with a host and a port
             plain       | h:65536                                                  | the value is neither host:port nor a URL with a host and a port
-            kitex       | secret                                                   | the value is not a JSON object
+            kitex       | ['secret']                                               | the value is not a JSON object
+            kitex       | {'address' 'secret'}                                     | the value is not a JSON object (line 1, column 12)
             etcd-naming | {}                                                       | Addr has to be set
             kratos      | {'endpoints':[]}                                         | it has no endpoint
             kratos      | {'name':'payments','endpoints':['http://h']}             | the value names another service than its key, so Kratos ignores it too

@@ -44,7 +44,7 @@ final class ServiceChecks {
             long total = service.longNumber("instances");
             if (service.has("rulesProblem")) {
                 String problem = "the rules of " + name + " are ignored: " + service.text("rulesProblem");
-                findings.add(new Finding(problem, "set its split again, or run 'rollcall split " + name + " --reset'"));
+                findings.add(new Finding(problem, "set its split again, or run 'rollcall split " + name + " --undo'"));
             }
             if (service.has("suspects")) {
                 findings.add(new Finding(
@@ -78,7 +78,7 @@ final class ServiceChecks {
                                 + " % pass their checks" + example(service, "; "),
                         "repair what the checks report: see 'rollcall instances " + name
                                 + "'; if these instances must get" + " no traffic: 'rollcall protect " + name
-                                + " --off'"));
+                                + " --undo'"));
             }
         }
         report.agents().forEach((name, agent) -> {

@@ -159,6 +159,7 @@ class SitesIT {
         List.of(token, "PRIVATE KEY").forEach(text -> assertFalse(readable.contains(text), text));
         assertFalse(readable.contains(" ERROR "), () -> readable.substring(readable.indexOf(" ERROR ")));
         assertTrue(asRoot("site remove west").contains("still name west"));
+        assertTrue(asRoot("site remove west").contains("no link to west"));
         expect("/v1/services/web");
         assertEquals("", asRoot("kv get rollcall/sites/west/ --prefix"));
         assertTrue(get(404, Who.LOCAL, "/v1/services/web?site=west").contains("east, south"));
