@@ -50,7 +50,7 @@ public final class Subscription implements AutoCloseable {
     public Endpoint pick() {
         Listing<Endpoint> list = listing();
         if (list.items().isEmpty()) {
-            throw new NoEndpointsException(feed.target, "service " + feed.target + " has no endpoints");
+            throw new NoEndpointsException(feed.target, list.noEndpoints(feed.target));
         }
         Rotation current = rotation;
         if (current == null || current.list != list) {

@@ -2,7 +2,7 @@ package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.cli.doctor.Flapping;
 import dev.rollcall.agent.cli.http.RegisteredNames;
-import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Target;
 import java.time.Duration;
@@ -38,6 +38,8 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
 
     /** A live table reads the history less often than the list. */
     private static final Duration HISTORY_INTERVAL = Duration.ofSeconds(15);
+
+    private static final String NO_MATCH = EmptyReason.Kind.NO_SUCH_SUBSET.text();
 
     @Parameters(
             arity = "0..1",
@@ -79,6 +81,9 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
                 ? http.lookup(filter.addTo(http, "/v1/instances"), "instances", warnings)
                 : http.instances(service, filter, warnings);
         SplitCommand.warnIfIgnored(RegisteredNames.service(listing), listing, warnings);
+        if (listing.has("message") && !json() && !listing.children("instances").isEmpty()) {
+            warnings.accept("'" + service + "' has no endpoints: " + listing.text("message"));
+        }
         addChecks(listing.children("instances"), http);
         addFlapping(listing, http);
         return listing;
@@ -97,22 +102,12 @@ final class InstancesCommand extends RemoteCommand implements Runnable {
     }
 
     private String none(JsonReader listing) {
-        if (!filter.isGiven() && hasUnselectedInstances(listing.text("service"))) {
-            String whole = RegisteredNames.service(listing);
-            return "no instance of '" + service + "': " + whole
-                    + " has instances, but none matches; see 'rollcall instances " + whole + "'";
+        if (listing.has("message")
+                && !(filter.isGiven() && listing.text("reason").equals(NO_MATCH))) {
+            return "no instance of '" + service + "': " + listing.text("message");
         }
         return "no instance" + (service.isEmpty() ? "" : " of '" + service + "'")
                 + (filter.isGiven() ? " matches the filter" : " is registered");
-    }
-
-    private boolean hasUnselectedInstances(String label) {
-        boolean ofSite = !filter.site.isBlank() || Target.namesSite(service);
-        if (ofSite || label.isEmpty() || label.equals(Labels.of(service))) {
-            return false;
-        }
-        JsonReader whole = agentHttp().getOrEmpty("/v1/services/" + label + "?all=true");
-        return !whole.children("instances").isEmpty();
     }
 
     private LiveView.Frame frame() {

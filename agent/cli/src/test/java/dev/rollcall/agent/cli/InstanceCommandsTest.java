@@ -82,12 +82,12 @@ class InstanceCommandsTest {
                 "drain orders/o-1 --for 1h --until 18:00|contradict each other",
                 "drain orders/o-1 --until tomorrow|is not a time",
                 "set orders --weight 1|name an instance",
-                "set orders o-1|give --weight, --tag or --reset",
-                "set orders o-1 --reset --weight 1|--reset takes no other change",
+                "set orders o-1|give --weight, --tag or --undo",
+                "set orders o-1 --undo --weight 1|--undo takes no other change",
                 "set orders o-1 --tag a --no-tags|contradict each other",
                 "protect --below 50%|name the service",
-                "protect --off|name the service",
-                "protect web --below 50% --off|only one of",
+                "protect --undo|name the service",
+                "protect web --below 50% --undo|only one of",
                 "protect web --below 0%|from 1% to 100%",
                 "protect web --below 101%|from 1% to 100%",
                 "protect web --below 2|from 1% to 100%",
@@ -117,7 +117,7 @@ class InstanceCommandsTest {
         responses.put("DELETE /v1/services/web/protect", "{'below':0}");
         String text = run(0, "protect web --below 100%");
         assertTrue(text.matches("(?s).*\nweb +100% +1 +2 +2\n"), text);
-        assertEquals("web keeps no failing instances\n", run(0, "protect web --off"));
+        assertEquals("web keeps no failing instances\n", run(0, "protect web --undo"));
         assertEquals(List.of("PUT /v1/services/web/protect {'below':100}", "DELETE /v1/services/web/protect"), changes);
     }
 
@@ -162,7 +162,7 @@ class InstanceCommandsTest {
                 run(0, "register db --address h --port 1 --meta q=a=b --check tcp://h:1 --check-timeout 2s"));
         run(0, "set orders o-1 --no-tags --until 2030-01-01T12:00:00+02:00");
         run(0, "drain orders/o-1 --undo --reason done");
-        run(0, "set orders/o-1 --reset --reason a&b");
+        run(0, "set orders/o-1 --undo --reason a&b");
         assertEquals(
                 List.of(
                         "POST /v1/external {'service':'db','address':'h','port':1,'meta':{'q':'a=b'},"
@@ -253,12 +253,12 @@ class InstanceCommandsTest {
     }
 
     @Test
-    void tellsAnEmptySubsetFromAnEmptyService() {
+    void saysWhyThereIsNoInstance() {
         responses.put("GET /v1/services/canary.web?all=true", "{'service':'web','instances':[]}");
-        responses.put("GET /v1/services/web?all=true", "{'service':'web','instances':[]}");
         assertEquals("rollcall: no instance of 'canary.web' is registered\n", run(1, "instances canary.web"));
-        responses.put("GET /v1/services/web?all=true", "{'instances':[" + INSTANCE + "]}");
-        assertTrue(run(1, "instances canary.web").contains("web has instances, but none matches"));
+        responses.put(
+                "GET /v1/services/canary.web?all=true", "{'service':'web','instances':[],'message':'none matches'}");
+        assertEquals("rollcall: no instance of 'canary.web': none matches\n", run(1, "instances canary.web"));
     }
 
     @ParameterizedTest

@@ -273,6 +273,7 @@ class CommandsTest {
         responses.put("POST /v1/agent/drain?wait=true", drained);
         responses.put("POST /v1/agent/drain", drained);
         responses.put("GET /v1/services/orders?all=true", "{\"instances\":[]}");
+        responses.put("GET /v1/services/orders/keys", "{\"keys\":[]}");
         assertEquals(0, query("drain", "--wait", "orders"));
         assertEquals("rollcall: orders has no healthy instance left: see rollcall instances orders\n", stderr());
         assertEquals("""
@@ -284,6 +285,7 @@ class CommandsTest {
                 List.of(
                         "POST /v1/agent/drain?wait=true {\"service\":\"orders\"}",
                         "GET /v1/services/orders?all=true",
+                        "GET /v1/services/orders/keys",
                         "POST /v1/agent/drain {\"undo\":true}"),
                 requests);
         assertEquals(2, run("drain", "--endpoints", "a:1,b:1"));

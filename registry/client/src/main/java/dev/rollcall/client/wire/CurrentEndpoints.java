@@ -64,7 +64,9 @@ final class CurrentEndpoints<T> {
         Listing<T> known = state.listing;
         // Keep the objects if the content is equal, so that load balancers keep their position and no callback runs.
         if (known != null && known.items().equals(next.items())) {
-            next = known.equals(next) ? known : new Listing<>(known.items(), next.standby(), next.otherSites());
+            next = known.equals(next)
+                    ? known
+                    : new Listing<>(known.items(), next.standby(), next.otherSites(), next.whyEmpty());
         }
         boolean live = !received.stale() && received.ageMs() == 0;
         state = new State<>(next, false, live, nowNanos - MILLISECONDS.toNanos(received.ageMs()));

@@ -14,11 +14,17 @@ import java.util.stream.Stream;
  * @param items the endpoints of a target, or the names of all services
  * @param standby endpoints of the next failover site, for requests that can reach none of the items
  * @param otherSites the sites, besides this one, whose endpoints are among the items
+ * @param whyEmpty the agent's message for a list without endpoints; otherwise empty
  */
-public record Listing<T>(List<T> items, List<T> standby, Set<String> otherSites) {
+public record Listing<T>(List<T> items, List<T> standby, Set<String> otherSites, String whyEmpty) {
     /** Creates a listing of this site alone. */
     public Listing(List<T> items) {
-        this(items, List.of(), Set.of());
+        this(items, List.of(), Set.of(), "");
+    }
+
+    /** Returns the message for a request that finds no endpoint. */
+    public String noEndpoints(String target) {
+        return "service " + target + " has no endpoints" + (whyEmpty.isEmpty() ? "" : ": " + whyEmpty);
     }
 
     /** Returns the items, followed by the standby. */
@@ -44,6 +50,7 @@ public record Listing<T>(List<T> items, List<T> standby, Set<String> otherSites)
         return new Listing<>(
                 reader.apply(event.children("endpoints")),
                 reader.apply(event.children("standby")),
-                Set.copyOf(event.texts("failedOverTo")));
+                Set.copyOf(event.texts("failedOverTo")),
+                event.text("message", ""));
     }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.rollcall.client.Endpoint;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +37,19 @@ class CurrentEndpointsTest {
         CurrentEndpoints<Endpoint> live = new CurrentEndpoints<>(0);
         live.replace(list(1, false), 0);
         assertFalse(live.useCached(list(1, false, "old"), 0, 0), "the service has no endpoints");
+    }
+
+    @Test
+    void emptyListKeepsTheLatestReason() {
+        current.replace(list(1, false), 0);
+        assertEquals(
+                "service web has no endpoints",
+                Objects.requireNonNull(current.get()).noEndpoints("web"));
+        current.replace(
+                EndpointList.parse("web", "{\"endpoints\":[],\"message\":\"all are drained\"}", Endpoint::new), 0);
+        assertEquals(
+                "service web has no endpoints: all are drained",
+                Objects.requireNonNull(current.get()).noEndpoints("web"));
     }
 
     @Test

@@ -206,11 +206,15 @@ public record Target(
     }
 
     private boolean matches(ServiceInstance instance) {
+        return isInSubset(instance) && (port.isEmpty() || portOf(instance) != null);
+    }
+
+    /** Whether an instance has the tags, the zone and the metadata, whatever its ports are. */
+    public boolean isInSubset(ServiceInstance instance) {
         // The text v1.2.web cannot tell two tags from one with a dot.
         return (tags.stream().allMatch(instance::hasTag) || instance.hasTag(String.join(".", tags)))
                 && (zones.isEmpty() || zones.contains(instance.zone()))
-                && meta.stream().allMatch(pair -> hasMeta(instance, pair))
-                && (port.isEmpty() || portOf(instance) != null);
+                && meta.stream().allMatch(pair -> hasMeta(instance, pair));
     }
 
     private static boolean hasMeta(ServiceInstance instance, String pair) {

@@ -94,7 +94,7 @@ record ServiceEndpointResolver<E>(Function<String, ServiceFeed> feeds, boolean w
         private synchronized E rebuild() {
             Listing<ServiceEndpoint> source = Objects.requireNonNull(feed.listing());
             if (source.items().isEmpty()) {
-                throw new NoEndpointsException(feed.service, "service " + feed.service + " has no endpoints");
+                throw new NoEndpointsException(feed.service, source.noEndpoints(feed.service));
             }
             Built<E> latest = built;
             if (latest == null || latest.source != source) {

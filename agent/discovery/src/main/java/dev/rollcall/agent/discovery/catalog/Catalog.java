@@ -109,6 +109,7 @@ public final class Catalog {
     private final VoterClient voter;
     private final Forwarding forwarding;
     private final RemoteSearches searches;
+    private final SimilarNames similarNames;
     /** The catalog of this site, if this one is of another. */
     private final @Nullable Catalog parent;
 
@@ -145,6 +146,7 @@ public final class Catalog {
         this.voter = voter;
         this.forwarding = new Forwarding(voter);
         this.searches = new RemoteSearches(new VertxEventLoop(vertx), scans, voter);
+        this.similarNames = new SimilarNames(vertx, this);
         this.vertx = vertx;
         this.table = table;
         this.enabled = enabled;
@@ -316,6 +318,11 @@ public final class Catalog {
         return snapshot.holdsAll()
                 ? run(deadline -> search.new Matches().add(snapshot.services()).found)
                 : searches.find(search);
+    }
+
+    /** Returns the advice for unknown names. */
+    public SimilarNames similarNames() {
+        return similarNames;
     }
 
     /** Returns services among whose instances are all those of an agent. */

@@ -3,11 +3,14 @@ package dev.rollcall.agent.discovery.catalog;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.BudgetShares;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.platform.settings.Spelling;
 import io.netty.util.NetUtil;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** A question about all services that has a short answer, and needs no index. */
 public record InstanceSearch(By by, String value) {
@@ -16,12 +19,16 @@ public record InstanceSearch(By by, String value) {
 
     static final long MAX_BYTES = 1 << 20;
 
+    private static final int MAX_NEAR = 8;
+
     /** The field that is compared. */
     public enum By {
         ADDRESS,
         AGENT,
         /** A tag or the name of a port, which DNS writes alike. Finds one instance at most. */
-        TAG;
+        TAG,
+        /** The name of the service, which may be misspelt. Finds one instance of each of the nearest names. */
+        NEAR;
 
         /** Returns the name of the query parameter. */
         public String parameter() {
@@ -41,6 +48,7 @@ public record InstanceSearch(By by, String value) {
                         || (value.contains(":") && instance.address().contains(":") && isSame(instance.address()));
             case AGENT -> instance.agent().id().equalsIgnoreCase(value);
             case TAG -> instance.hasTag(value) || instance.ports().containsKey(value);
+            case NEAR -> throw new IllegalStateException("names are compared with each other");
         };
     }
 
@@ -56,6 +64,9 @@ public record InstanceSearch(By by, String value) {
         private final BudgetShares shares = new BudgetShares();
 
         Matches add(List<ServiceView> services) {
+            if (by == By.NEAR) {
+                return addNearest(services);
+            }
             for (ServiceView service : services) {
                 for (ServiceInstance instance : service.instances()) {
                     if (by == By.TAG && !found.isEmpty()) {
@@ -67,6 +78,18 @@ public record InstanceSearch(By by, String value) {
                     }
                 }
             }
+            return this;
+        }
+
+        private Matches addNearest(List<ServiceView> services) {
+            Map<String, ServiceInstance> byName = new LinkedHashMap<>();
+            services.stream()
+                    .flatMap(service -> service.instances().stream().limit(1))
+                    .forEach(instance -> byName.put(instance.registeredName(), instance));
+            Spelling.similar(value, byName.keySet()).stream()
+                    .limit(MAX_NEAR)
+                    .map(byName::get)
+                    .forEach(found::add);
             return this;
         }
 

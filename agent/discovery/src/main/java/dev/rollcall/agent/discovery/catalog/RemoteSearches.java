@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 
 /**
  * Answers {@link InstanceSearch}es for an agent that does not hold all services: from a voter, one after the other, or with one
- * scan of the store for all that wait. Answers for DNS are kept for a moment, because a resolver can get many.
+ * scan of the store for all that wait. Answers for DNS are kept for a moment, because a resolver can get many. A similar
+ * name is not worth a scan.
  */
 final class RemoteSearches {
     private static final int MAX_WAITING = 256;
@@ -77,8 +78,15 @@ final class RemoteSearches {
         ask(first)
                 .map(found -> Map.of(first, found))
                 .recover(noVoter -> {
-                    batch.putAll(waiting);
-                    waiting.clear();
+                    if (first.by() == InstanceSearch.By.NEAR) {
+                        return Future.failedFuture(noVoter);
+                    }
+                    waiting.forEach((search, promise) -> {
+                        if (search.by() != InstanceSearch.By.NEAR) {
+                            batch.put(search, promise);
+                        }
+                    });
+                    waiting.keySet().removeAll(batch.keySet());
                     return scan(List.copyOf(batch.keySet()));
                 })
                 .onComplete(result -> loop.run(() -> {

@@ -3,6 +3,7 @@ package dev.rollcall.registry.core.table;
 import dev.rollcall.registry.core.liveness.CorrectedList;
 import dev.rollcall.registry.core.table.ranks.Ranks;
 import dev.rollcall.registry.core.table.ranks.SiteMerge;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.Failover;
 import dev.rollcall.registry.model.Rank;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param failover empty unless the service fails over. Then it has a list with the endpoints of other sites for each tag of the
  *     rule, and for the whole service under the empty text. The other components are always those of one site
  * @param reserve the source of {@link #standby}. It changes without a new index
+ * @param absence why there are no instances; without meaning if there are some
  */
 public record ServiceView(
         String name,
@@ -36,7 +38,9 @@ public record ServiceView(
         Endpoints endpoints,
         ServiceRules rules,
         Map<String, ServiceView> failover,
-        Reserve reserve) {
+        Reserve reserve,
+        EmptyReason absence) {
+    private static final EmptyReason NOT_REGISTERED = new EmptyReason(EmptyReason.Kind.NOT_REGISTERED);
 
     /**
      * The copies that a rule of failover may use.
@@ -65,19 +69,40 @@ public record ServiceView(
     /** Creates a view whose endpoints follow the rules of the service. */
     public static ServiceView of(String name, long index, List<ServiceInstance> instances, ServiceRules rules) {
         List<ServiceInstance> all = List.copyOf(instances);
-        return new ServiceView(name, index, all, new Endpoints(all, rules), rules, Map.of(), Reserve.NONE);
+        return new ServiceView(
+                name, index, all, new Endpoints(all, rules), rules, Map.of(), Reserve.NONE, NOT_REGISTERED);
     }
 
     /** Returns the view of some of the instances. The rules apply as if the others did not exist. */
     public ServiceView with(List<ServiceInstance> some) {
-        return of(name, index, some, rules);
+        ServiceView part = of(name, index, some, rules);
+        return some.isEmpty()
+                ? part.absent(instances.isEmpty() ? absence : new EmptyReason(EmptyReason.Kind.NO_SUCH_SUBSET))
+                : part;
+    }
+
+    /** Returns the same lists, with another reason for having no instances. */
+    public ServiceView absent(EmptyReason reason) {
+        return new ServiceView(name, index, instances, endpoints, rules, failover, reserve, reason);
+    }
+
+    /** Returns why there are no endpoints; null if there are some. */
+    public @Nullable EmptyReason whyEmpty() {
+        if (!endpoints.isEmpty()) {
+            return null;
+        }
+        return instances.isEmpty() ? absence : EmptyReason.of(instances);
     }
 
     /** Returns the subset and the port of a target; always the same object for the plain name of the service. */
     public ServiceView select(Target target) {
         ServiceView all = target.staysAtItsSite() ? this : routed(target.tags());
         if (!target.isWhole()) {
-            return all.with(target.select(all.instances)).withSites(Map.of(), reserve.of(target));
+            ServiceView part = all.with(target.select(all.instances)).withSites(Map.of(), reserve.of(target));
+            boolean lacksPort = part.instances.isEmpty()
+                    && !target.port().isEmpty()
+                    && all.instances.stream().anyMatch(target::isInSubset);
+            return lacksPort ? part.absent(new EmptyReason(EmptyReason.Kind.NO_SUCH_PORT)) : part;
         }
         return target.site().isEmpty() || reserve.sites.isEmpty() ? all : all.withSites(failover, Reserve.NONE);
     }
@@ -125,7 +150,7 @@ public record ServiceView(
     ServiceView withSites(Map<String, ServiceView> lists, Reserve next) {
         Map<String, ServiceView> completed = new HashMap<>();
         lists.forEach((tag, list) -> completed.put(tag, list.withSites(Map.of(), next)));
-        return new ServiceView(name, index, instances, endpoints, rules, Map.copyOf(completed), next);
+        return new ServiceView(name, index, instances, endpoints, rules, Map.copyOf(completed), next, absence);
     }
 
     /** Whether both views add the same instances of other sites, whatever their standby is. */
@@ -137,7 +162,7 @@ public record ServiceView(
     ServiceView at(long newIndex) {
         Map<String, ServiceView> lists = new HashMap<>();
         failover.forEach((tag, list) -> lists.put(tag, list.at(newIndex)));
-        return new ServiceView(name, newIndex, instances, endpoints, rules, Map.copyOf(lists), reserve);
+        return new ServiceView(name, newIndex, instances, endpoints, rules, Map.copyOf(lists), reserve, absence);
     }
 
     /** Adds the instances of other sites; see {@link SiteMerge}. */

@@ -239,6 +239,7 @@ public final class Targets {
         private static boolean looksAlike(ServiceView one, ServiceView other) {
             return one.instances().equals(other.instances())
                     && one.endpoints().equals(other.endpoints())
+                    && one.absence().equals(other.absence())
                     && one.rules().equals(other.rules())
                     && one.standby().endpoints().equals(other.standby().endpoints());
         }

@@ -3,6 +3,7 @@ package dev.rollcall.registry.platform.settings;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +19,16 @@ public final class Spelling {
 
     /** The name that differs least from a misspelt one; null if none is similar. */
     public static @Nullable String nearest(String misspelt, Collection<String> names) {
+        return similar(misspelt, names).stream().findFirst().orElse(null);
+    }
+
+    /** The names that are similar to a misspelt one, the nearest first. */
+    public static List<String> similar(String misspelt, Collection<String> names) {
         return names.stream()
+                .filter(name -> Math.abs(misspelt.length() - name.length()) < 3)
                 .filter(name -> editDistance(misspelt, name) < Math.min(3, Math.min(misspelt.length(), name.length())))
-                .min(Comparator.comparingInt(name -> editDistance(misspelt, name)))
-                .orElse(null);
+                .sorted(Comparator.comparingInt(name -> editDistance(misspelt, name)))
+                .toList();
     }
 
     /**

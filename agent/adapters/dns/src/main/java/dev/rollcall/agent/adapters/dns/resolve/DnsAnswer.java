@@ -1,5 +1,6 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     name; records after a CNAME belong to its target
  * @param first index of the record to send first; the records before it follow at the end
  * @param authority the zone's SOA record if there are no answers; its TTL is that of negative caching
+ * @param whyEmpty null unless the name is of a service, and has no endpoints
  */
 public record DnsAnswer(
         DnsResponseCode code,
@@ -25,13 +27,19 @@ public record DnsAnswer(
         DnsRecordType type,
         List<DnsRecord> answers,
         int first,
-        @Nullable DnsRecord authority) {
+        @Nullable DnsRecord authority,
+        EmptyReason.@Nullable Kind whyEmpty) {
 
     private static final long MAX_RECORDS = HeapShares.ofThisProcess().dnsRecords();
 
     /** Returns an answer without records, with an error code. */
     public static DnsAnswer error(DnsResponseCode code, String name, DnsRecordType type) {
-        return new DnsAnswer(code, name, type, List.of(), 0, null);
+        return new DnsAnswer(code, name, type, List.of(), 0, null, null);
+    }
+
+    /** Returns the text of the extended error (RFC 8914); empty for none. */
+    String comment() {
+        return whyEmpty == null ? "" : whyEmpty.text() + ": " + new EmptyReason(whyEmpty).message();
     }
 
     /** Returns the target of the CNAME if the answer has no address; otherwise null. */
@@ -49,7 +57,7 @@ public record DnsAnswer(
     public DnsAnswer withAddresses(ByteBuf response) {
         List<DnsRecord> all = new ArrayList<>(answers);
         all.addAll(DnsQuery.addressesIn(response.slice(), type));
-        return new DnsAnswer(code, name, type, List.copyOf(all), 0, authority);
+        return new DnsAnswer(code, name, type, List.copyOf(all), 0, authority, whyEmpty);
     }
 
     /** Returns this answer with the answer for its {@link #alias} appended. */
@@ -58,7 +66,7 @@ public record DnsAnswer(
         for (int position = 0; position < Math.min(target.answers().size(), MAX_RECORDS); position++) {
             all.add(target.answer(position));
         }
-        return new DnsAnswer(code, name, type, List.copyOf(all), 0, authority);
+        return new DnsAnswer(code, name, type, List.copyOf(all), 0, authority, whyEmpty);
     }
 
     /** Returns the record at a position of the rotated answer section. */
@@ -100,6 +108,9 @@ public record DnsAnswer(
                 .put("CD", false)
                 .put("Question", JsonArray.of(JsonObject.of("name", name, "type", type.intValue())))
                 .put("Answer", answer);
+        if (whyEmpty != null) {
+            json.put("Comment", comment());
+        }
         if (authority != null) {
             json.put("Authority", new JsonArray().add(json(authority.name(), authority)));
         }

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.dns.DefaultDnsRecordEncoder;
 import io.netty.handler.codec.dns.DnsRawRecord;
 import io.netty.handler.codec.dns.DnsRecordType;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Encodes a DNS response. Each owner name is a compression pointer to the question or an
@@ -21,6 +22,10 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
     private static final int HEADER_BYTES = 12;
     private static final int TYPE_AND_CLASS_BYTES = 4;
     private static final int OPT_BYTES = 11;
+    private static final int EXTENDED_ERROR = 15;
+    /** The code and the length of the option, and the INFO-CODE. */
+    private static final int EXTENDED_ERROR_BYTES = 6;
+
     private static final int SRV_TARGET_AT = 6;
     private static final int POINTER = 0xC000;
     /** Compression pointers have 14 bits. */
@@ -59,10 +64,16 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
      * @return whether the response is truncated; its TC flag is then set
      */
     public static boolean write(DnsQuery query, DnsAnswer answer, boolean recursion, int limit, ByteBuf out) {
-        return new DnsResponse(out, limit - (query.edns() == null ? 0 : OPT_BYTES)).write(query, answer, recursion);
+        String comment = query.edns() == null ? "" : answer.comment();
+        int reserved = query.edns() == null ? 0 : OPT_BYTES + optionBytes(comment);
+        return new DnsResponse(out, limit - reserved).write(query, answer, recursion, comment);
     }
 
-    private boolean write(DnsQuery query, DnsAnswer answer, boolean recursion) {
+    private static int optionBytes(String comment) {
+        return comment.isEmpty() ? 0 : EXTENDED_ERROR_BYTES + comment.length();
+    }
+
+    private boolean write(DnsQuery query, DnsAnswer answer, boolean recursion, String comment) {
         DnsQuery.Edns edns = query.edns();
         int code = answer.code().intValue();
         out.writeLong(0).writeInt(0).writeBytes(query.question());
@@ -93,7 +104,7 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
             }
         }
         if (edns != null) {
-            addOpt(code, edns);
+            addOpt(code, edns, comment);
             additional++;
         }
         int flags = RESPONSE
@@ -146,9 +157,16 @@ public final class DnsResponse extends DefaultDnsRecordEncoder {
         }
     }
 
-    private void addOpt(int code, DnsQuery.Edns edns) {
+    private void addOpt(int code, DnsQuery.Edns edns, String comment) {
         out.writeByte(0).writeShort(DnsRecordType.OPT.intValue()).writeShort(MAX_UDP_BYTES);
         out.writeByte(code >> 4).writeByte(0).writeShort(edns.dnssecOk() ? DNSSEC_OK : 0);
-        out.writeShort(0);
+        out.writeShort(optionBytes(comment));
+        if (!comment.isEmpty()) {
+            // INFO-CODE 0 is "other": the codes of RFC 8914 describe faults of DNS itself.
+            out.writeShort(EXTENDED_ERROR)
+                    .writeShort(Short.BYTES + comment.length())
+                    .writeShort(0);
+            out.writeCharSequence(comment, StandardCharsets.US_ASCII);
+        }
     }
 }

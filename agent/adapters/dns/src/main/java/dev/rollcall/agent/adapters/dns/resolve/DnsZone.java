@@ -1,5 +1,6 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -157,12 +158,18 @@ public final class DnsZone {
         // Any single label may be a datacenter. NXDOMAIN for it would stop resolvers that minimise query names.
         if (group == null && labels.size() > 1) {
             return new DnsAnswer(
-                    DnsResponseCode.NXDOMAIN, name, question.type(), List.of(), 0, authority(question, domain));
+                    DnsResponseCode.NXDOMAIN,
+                    name,
+                    question.type(),
+                    List.of(),
+                    0,
+                    authority(question, domain),
+                    question.data().missing);
         }
         RecordSet found = group == null
                 ? RecordSet.EMPTY
                 : group.records(question.type(), question.ttlSeconds(), question.rotation());
-        return existing(question, domain, found);
+        return existing(question, domain, found, group == null ? null : group.whyEmpty());
     }
 
     private List<String> labels(String name) {
@@ -279,13 +286,25 @@ public final class DnsZone {
             name = labels.get(--first) + "." + name;
             service = services.get(data, name);
         }
-        service = atPort(service, port);
+        service = atPort(data, service, port, ServiceNames.namesPort(labels.subList(0, first)));
         EndpointGroup group = service == null ? null : service.below(labels.subList(0, first));
         return group == null && byProtocol != null ? byProtocol : unlessLeftOut(data, name, group);
     }
 
-    private static @Nullable ServiceNames atPort(@Nullable ServiceNames service, String port) {
-        return service == null || port.isEmpty() ? service : service.port(port);
+    /**
+     * Also notes what is missing, should the name not exist.
+     *
+     * @param portFollows whether the remaining labels name a port
+     */
+    private static @Nullable ServiceNames atPort(
+            QueryData data, @Nullable ServiceNames service, String port, boolean portFollows) {
+        if (service == null) {
+            data.missing = EmptyReason.Kind.NOT_REGISTERED;
+            return null;
+        }
+        ServiceNames found = port.isEmpty() ? service : service.port(port);
+        data.missing = found == null || portFollows ? EmptyReason.Kind.NO_SUCH_PORT : EmptyReason.Kind.NO_SUCH_SUBSET;
+        return found;
     }
 
     /** Resolves {@code _orders._tcp} (RFC 2782). */
@@ -298,7 +317,7 @@ public final class DnsZone {
             return protocol.equals(ServiceNames.TCP) || data.hasTag(protocol.substring(1)) ? noEndpoints : null;
         }
         String name = String.join(".", labels.subList(0, labels.size() - 1)).substring(1);
-        ServiceNames service = atPort(services.get(data, name), port);
+        ServiceNames service = atPort(data, services.get(data, name), port, false);
         return unlessLeftOut(data, name, service == null ? null : service.protocol(protocol));
     }
 
@@ -331,12 +350,17 @@ public final class DnsZone {
 
     /** Returns the answer for an existing name, which may have no records of the requested type. */
     private DnsAnswer existing(Question question, String zone, RecordSet found) {
+        return existing(question, zone, found, null);
+    }
+
+    private DnsAnswer existing(Question question, String zone, RecordSet found, EmptyReason.@Nullable Kind whyEmpty) {
         List<DnsRecord> records = found.records();
         List<DnsRecord> answers = question.type().equals(DnsRecordType.ANY) && records.isEmpty()
                 ? List.of(DnsRecord.any(domain, question.ttlSeconds()))
                 : records;
         int first = found.first(question.rotation());
         DnsRecord authority = answers.isEmpty() ? authority(question, zone) : null;
-        return new DnsAnswer(DnsResponseCode.NOERROR, question.name(), question.type(), answers, first, authority);
+        return new DnsAnswer(
+                DnsResponseCode.NOERROR, question.name(), question.type(), answers, first, authority, whyEmpty);
     }
 }

@@ -1,6 +1,7 @@
 package dev.rollcall.agent.adapters.dns.resolve;
 
 import dev.rollcall.client.balance.TrafficShares;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.Split;
 import dev.rollcall.registry.model.WarmUp;
@@ -44,9 +45,10 @@ final class EndpointGroup {
 
     private record Prepared(int ttlSeconds, RecordSet aliases, Map<DnsRecordType, RecordSet> records) {}
 
-    /** What SRV records depend on besides their endpoints. */
-    record Service(Split split, Predicate<String> isTag) {
-        static final Service PLAIN = new Service(Split.NONE, name -> false);
+    /** What answers depend on besides their endpoints. */
+    record Service(
+            Split split, Predicate<String> isTag, @Nullable EmptyReason whyEmpty) {
+        static final Service PLAIN = new Service(Split.NONE, name -> false, null);
     }
 
     /** Creates a group for one query. */
@@ -93,6 +95,11 @@ final class EndpointGroup {
         boolean served =
                 type.equals(DnsRecordType.A) || type.equals(DnsRecordType.AAAA) || type.equals(DnsRecordType.SRV);
         return served ? known.records().computeIfAbsent(type, missing -> make(missing, ttlSeconds)) : RecordSet.EMPTY;
+    }
+
+    /** Returns null if there are endpoints, or if the name only has names below it. */
+    EmptyReason.@Nullable Kind whyEmpty() {
+        return service.whyEmpty() == null ? null : service.whyEmpty().kind();
     }
 
     boolean isEmpty() {

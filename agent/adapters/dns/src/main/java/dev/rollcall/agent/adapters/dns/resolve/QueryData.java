@@ -3,6 +3,7 @@ package dev.rollcall.agent.adapters.dns.resolve;
 import dev.rollcall.agent.discovery.catalog.names.NameCatalog;
 import dev.rollcall.registry.core.table.Lookup.Found;
 import dev.rollcall.registry.core.table.ServiceView;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import io.vertx.core.Future;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lists that one DNS query reads. Most are in memory, so a zone reads them as values. One that is not ends the attempt with
@@ -29,6 +31,8 @@ final class QueryData {
     private final NameCatalog catalog;
     private Map<String, Future<?>> awaited = Map.of();
     private String site = "";
+    /** The part of the last name that does not exist; null if that is no name of a service. */
+    EmptyReason.@Nullable Kind missing;
 
     /** The query has to wait for a list, or the list is unavailable. */
     static final class Pending extends RuntimeException {
@@ -51,7 +55,9 @@ final class QueryData {
     /** Sets the site of the name that is resolved next. Returns false if no site has this label; it is empty for none. */
     boolean enter(String label) {
         site = sites.inUse() ? label : "";
-        return label.isEmpty() || sites.knows(label);
+        boolean known = label.isEmpty() || sites.knows(label);
+        missing = known ? null : EmptyReason.Kind.NO_SUCH_SITE;
+        return known;
     }
 
     String site() {

@@ -57,11 +57,12 @@ final class ServiceNames {
         this.whole = whole;
         this.target = target;
         this.view = whole.select(target);
-        this.all = newGroup(view.endpoints());
+        this.all = newGroup(view);
     }
 
-    private EndpointGroup newGroup(List<ServiceInstance> endpoints) {
-        return cache.newGroup(endpoints, new EndpointGroup.Service(view.rules().split(), this::isTag));
+    private EndpointGroup newGroup(ServiceView some) {
+        return cache.newGroup(
+                some.endpoints(), new EndpointGroup.Service(view.rules().split(), this::isTag, some.whyEmpty()));
     }
 
     /** Whether an instance has this tag, or a check for it. The name of a tag never leads to an instance with that id. */
@@ -136,6 +137,11 @@ final class ServiceNames {
         return group != null ? group : below(List.of(label, TCP));
     }
 
+    /** Whether the labels before the name of a service begin with a port. */
+    static boolean namesPort(List<String> labels) {
+        return labels.size() > 1 && (labels.get(1).equals(PORT) || labels.get(1).equals(TCP));
+    }
+
     private @Nullable EndpointGroup withoutPort(List<String> labels) {
         if (labels.isEmpty()) {
             return all;
@@ -149,7 +155,7 @@ final class ServiceNames {
         }
         String name = String.join(".", labels);
         if (isTag(name) || tag(name) != null) {
-            return Objects.requireNonNullElseGet(tag(name), () -> new EndpointGroup(List.of(), cache.serviceSuffix));
+            return Objects.requireNonNullElseGet(tag(name), () -> newGroup(view.with(List.of())));
         }
         if (labels.size() <= Target.MAX_LEADING_TAGS && labels.stream().allMatch(this::isTag)) {
             return subset(labels.stream().map(DnsQuery::unescaped).toList(), "").all;
@@ -192,9 +198,12 @@ final class ServiceNames {
      */
     private @Nullable EndpointGroup instance(String id) {
         ServiceInstance instance = parts().instances().get(id);
-        return instance == null
-                ? null
-                : new EndpointGroup(instance.isEndpoint() ? List.of(instance) : List.of(), cache.serviceSuffix);
+        if (instance == null) {
+            return null;
+        }
+        return instance.isEndpoint()
+                ? new EndpointGroup(List.of(instance), cache.serviceSuffix)
+                : newGroup(view.with(List.of(instance)));
     }
 
     /** Returns the endpoints with a tag; null if no instance in any status has it. */
@@ -238,7 +247,7 @@ final class ServiceNames {
         for (String tag : failsOver ? whole.failover().keySet() : Set.<String>of()) {
             ServiceView tagged = whole.select(narrowed(List.of(tag), ""));
             if (tagged.exists() && DnsRecord.isDomainName(tag)) {
-                byTag.put(DnsQuery.normalizedName(tag), newGroup(tagged.endpoints()));
+                byTag.put(DnsQuery.normalizedName(tag), newGroup(tagged));
             }
         }
         return new Parts(instances, byTag, groups(zones), ports);
@@ -252,7 +261,7 @@ final class ServiceNames {
         Map<String, EndpointGroup> groups = new HashMap<>();
         lists.forEach((name, list) -> {
             cache.built(view.rules().split().isEmpty() ? 0 : (long) COPY_BYTES * list.size());
-            groups.put(name, newGroup(view.rules().endpointsOf(list)));
+            groups.put(name, newGroup(view.with(list)));
         });
         return groups;
     }

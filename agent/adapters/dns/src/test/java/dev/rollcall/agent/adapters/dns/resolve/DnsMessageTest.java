@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.registry.model.EmptyReason;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -47,7 +48,8 @@ class DnsMessageTest {
                     query.type(),
                     records,
                     first,
-                    records.isEmpty() ? soa : null);
+                    records.isEmpty() ? soa : null,
+                    records.isEmpty() ? EmptyReason.Kind.NONE_USABLE : null);
             ByteBuf out = Unpooled.buffer().writeZero(2);
             boolean truncated = DnsResponse.write(query, answer, false, limit, out);
             out.skipBytes(2);
@@ -76,6 +78,12 @@ class DnsMessageTest {
         }
         if (answer.answers().isEmpty()) {
             assertEquals("rollcall.", response.recordAt(DnsSection.AUTHORITY).name());
+        }
+        if (edns) {
+            DnsRawRecord options = response.recordAt(DnsSection.ADDITIONAL, additional);
+            String comment = answer.comment();
+            String expected = comment.isEmpty() ? "" : "\0\17\0" + (char) (2 + comment.length()) + "\0\0" + comment;
+            assertEquals(expected, options.content().toString(StandardCharsets.ISO_8859_1));
         }
     }
 

@@ -559,6 +559,25 @@ class DnsZoneTest {
                         .toList());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "orders, ''",
+        "2.orders, ''",
+        "rollcall., ''",
+        "orders.service.moon.rollcall., no-such-site",
+        "ordrs, not-registered",
+        "_ordrs._tcp, not-registered",
+        "v9.orders, no-such-subset",
+        "grpc.port.orders, no-such-port",
+        "orders.service.grpc.port.rollcall., no-such-port",
+        "sick, all-failing",
+        "sick.orders, all-failing",
+        "o3.orders, all-failing"
+    })
+    void saysWhyANameHasNoEndpoints(String name, String reason) {
+        assertEquals(reason, resolve(name, DnsRecordType.A).comment().replaceFirst(":.*", ""));
+    }
+
     @Test
     void tagOutranksAnIdAndEachSrvTargetLeadsToItsInstance() {
         InstanceDetails withCheck =

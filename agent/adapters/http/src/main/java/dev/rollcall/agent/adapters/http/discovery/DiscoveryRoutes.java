@@ -204,7 +204,7 @@ public final class DiscoveryRoutes {
         return acceptsStream(head) || !service.isInMemory(request)
                 ? null
                 : service.targets(request, scope)
-                        .compose(targets -> service.reply(request, targets))
+                        .compose(targets -> service.reply(request, targets, scope))
                         .result();
     }
 
@@ -338,7 +338,7 @@ public final class DiscoveryRoutes {
                 .flatMap(by -> context.queryParam(by.parameter()).stream().map(value -> new InstanceSearch(by, value)))
                 .toList();
         if (searches.size() != 1) {
-            throw new RejectedException(400, "give exactly one parameter: address, agent or tag");
+            throw new RejectedException(400, "give exactly one parameter: address, agent, tag or near");
         }
         catalog.search(searches.get(0))
                 .compose(found -> ReadScope.of(ApiRequest.of(context)).filter(found, ServiceInstance::service))
@@ -449,10 +449,11 @@ public final class DiscoveryRoutes {
     private void service(RoutingContext context) {
         ServiceLookup.Request request = ServiceLookup.Request.of(RequestHead.of(context), nameOf(context));
         requireCatalog(context, request.filter());
-        service.targets(request, ReadScope.of(ApiRequest.of(context)))
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
+        service.targets(request, scope)
                 .compose(targets -> isStream(context)
                         ? follow(context, targets, request)
-                        : service.reply(request, targets).map(reply -> {
+                        : service.reply(request, targets, scope).map(reply -> {
                             send(context, lookups, reply);
                             return null;
                         }))
@@ -461,6 +462,7 @@ public final class DiscoveryRoutes {
 
     private Future<Void> follow(RoutingContext context, List<Target> candidates, ServiceLookup.Request request) {
         boolean all = request.all();
+        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         admitStream(context);
         Supplier<Quality> quality = () -> {
             Targets.Resolved found = Targets.find(candidates, lookup::inspect).result();
@@ -476,12 +478,11 @@ public final class DiscoveryRoutes {
                     listener -> Targets.OF_PROCESS.subscribe(
                             candidates,
                             all ? lookup::observe : lookup::subscribe,
-                            (target, view, reset) -> listener.accept(view, reset)));
+                            new ExplainedStart(view -> service.explained(view, request, scope), listener)));
         } catch (Targets.LimitException full) {
             streams.decrementAndGet();
             return Future.failedFuture(full);
         }
-        ReadScope scope = ReadScope.of(ApiRequest.of(context));
         List<String> services = candidates.stream().map(Target::service).toList();
         scope.recheck(() -> Future.all(services.stream().map(scope::require).toList()), stream::reset);
         return Future.succeededFuture();

@@ -1,11 +1,13 @@
 package dev.rollcall.agent.adapters.http.discovery;
 
 import dev.rollcall.agent.transport.http.ListResponses;
+import dev.rollcall.registry.model.EmptyReason;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A JSON object with one list, which can be too long to be encoded at once.
@@ -25,9 +27,22 @@ record ListBody<T>(JsonObject before, String field, List<T> elements, Function<T
         return this;
     }
 
-    /** Says that the list may lack elements, if it does. */
+    /** Says why the list has no endpoints; null if it has some. */
+    ListBody<T> because(@Nullable EmptyReason reason) {
+        if (reason == null) {
+            return this;
+        }
+        put("reason", reason.kind().text()).put("message", reason.message());
+        return reason.nearest().isEmpty() ? this : put("nearest", reason.nearest());
+    }
+
+    /** Says that the list may lack elements, if it does. No other reason is known then. */
     ListBody<T> incomplete(boolean incomplete) {
-        return incomplete ? put("incomplete", true) : this;
+        if (!incomplete) {
+            return this;
+        }
+        after.fieldNames().removeAll(List.of("reason", "message", "nearest"));
+        return put("incomplete", true);
     }
 
     /** Returns the parts of the object between two texts. */

@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -206,6 +207,7 @@ final class ResponseBodies {
             @Nullable ServiceView lastSent, ServiceView view, boolean reset, boolean all, String site) {
         boolean same = lastSent != null
                 && !(reset && lastSent.index() != view.index())
+                && Objects.equals(lastSent.whyEmpty(), view.whyEmpty())
                 && (all
                         ? lastSent.instances().equals(view.instances())
                                 && lastSent.rules().equals(view.rules())
@@ -226,12 +228,17 @@ final class ResponseBodies {
             response.put("protected", true);
         }
         if (!all) {
-            return new ListBody<>(response, "endpoints", view.endpoints(), one -> located.apply(endpoint(view, one)));
+            return new ListBody<>(response, "endpoints", view.endpoints(), one -> located.apply(endpoint(view, one)))
+                    .because(view.whyEmpty());
         }
         TrafficReport traffic = new TrafficReport(unfiltered);
         TrafficReport.addRules(view.rules(), response);
         return new ListBody<>(
-                response, "instances", view.instances(), one -> traffic.addShare(one, located.apply(record(one))));
+                        response,
+                        "instances",
+                        view.instances(),
+                        one -> traffic.addShare(one, located.apply(record(one))))
+                .because(view.whyEmpty());
     }
 
     private static JsonObject endpoint(ServiceView view, ServiceInstance endpoint) {

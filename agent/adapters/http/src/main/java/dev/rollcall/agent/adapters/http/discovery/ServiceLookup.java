@@ -12,6 +12,7 @@ import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Targets;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
@@ -27,25 +28,26 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
     /**
      * The parsed URI of a lookup of one service.
      *
+     * @param name the text of the target in the path
      * @param all whether it asks for all instances, instead of the endpoints
      * @param standby whether it also asks for the standby
      * @param site the value of that parameter, in the query or in the target; empty for none
      * @param filter empty for none
      */
-    record Request(List<Target> candidates, boolean all, boolean standby, String site, String filter) {
-        /** @param name the text of the target in the path */
+    record Request(String name, List<Target> candidates, boolean all, boolean standby, String site, String filter) {
         static Request of(RequestHead request, String name) {
             List<Target> candidates = Target.candidates(name);
             // A text such as web@west can also be the name of a service that has yet to register.
             boolean namesSite = name.contains("site=");
             MultiMap given = request.params();
             if (given.isEmpty()) {
-                return new Request(candidates, false, false, namesSite ? siteOf(candidates) : "", "");
+                return new Request(name, candidates, false, false, namesSite ? siteOf(candidates) : "", "");
             }
             candidates = candidates.stream()
                     .map(target -> target.with(given::getAll))
                     .toList();
             return new Request(
+                    name,
                     candidates,
                     Parameters.exactFlag(request, "all"),
                     Parameters.flag(request, "standby"),
@@ -96,21 +98,58 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
     }
 
     /** @param targets the result of {@link #targets} */
-    Future<Reply> reply(Request request, List<Target> targets) {
+    Future<Reply> reply(Request request, List<Target> targets, ReadScope scope) {
         return Targets.find(targets, request.all() ? lookup::inspect : lookup::find)
                 .compose(resolved -> {
                     DiscoveryErrors.requireListed(
                             resolved.whole(), resolved.target().site());
                     if (request.filter().isBlank()) {
-                        return Future.succeededFuture(described(shared(resolved, request), resolved));
+                        // Unknown names would only displace the other shared lists.
+                        return resolved.whole().view().exists()
+                                ? Future.succeededFuture(described(shared(resolved, request), resolved))
+                                : explained(resolved.view(), request, scope)
+                                        .map(view -> described(
+                                                Reply.of(encode(resolved, view, request)
+                                                        .next()),
+                                                resolved));
                     }
                     if (request.standby()) {
                         throw new RejectedException(
                                 400, "a filter cannot select a standby: use the parameters tag and port");
                     }
                     return catalog.query(resolved.view(), request.filter())
+                            .compose(view -> explained(view, request, scope))
                             .map(view -> described(Reply.inParts(encode(resolved, view, request)), resolved));
                 });
+    }
+
+    /** Adds to the list of an unknown name what only its request can tell: an unknown site, or a similar name that the caller may read. */
+    Future<ServiceView> explained(ServiceView view, Request request, ReadScope scope) {
+        if (!view.instances().isEmpty() || view.absence().kind() != EmptyReason.Kind.NOT_REGISTERED) {
+            return Future.succeededFuture(view);
+        }
+        Target shortest = request.candidates().get(request.candidates().size() - 1);
+        if (!shortest.site().isEmpty()) {
+            boolean known = lookup.directory().knows(shortest.site());
+            return Future.succeededFuture(known ? view : view.absent(new EmptyReason(EmptyReason.Kind.NO_SUCH_SITE)));
+        }
+        return nearest(request.name(), scope)
+                .compose(name -> name.isEmpty() && request.candidates().size() > 1
+                        ? nearest(shortest.service(), scope)
+                        : Future.succeededFuture(name))
+                .map(name ->
+                        name.isEmpty() ? view : view.absent(new EmptyReason(EmptyReason.Kind.NOT_REGISTERED, name)));
+    }
+
+    private Future<String> nearest(String name, ReadScope scope) {
+        return catalog.similarNames()
+                .of(name)
+                .compose(found ->
+                        found.isEmpty() ? Future.succeededFuture(found) : scope.filter(found, ServiceInstance::service))
+                // The name itself is among them if its service has just ended.
+                .map(found -> found.isEmpty() ? name : found.get(0).registeredName())
+                .map(nearest -> nearest.equals(name) ? "" : nearest)
+                .otherwise("");
     }
 
     /** Returns the lookup whose age a list has. */
@@ -124,7 +163,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
                 list, sourceOf(resolved), resolved.whole().incomplete());
     }
 
-    /** Each state of a target is selected and encoded once. Unknown names would only displace the others. */
+    /** Each state of a target is selected and encoded once. */
     private Reply shared(Targets.Resolved resolved, Request request) {
         Supplier<Iterator<Buffer>> parts = () -> encode(resolved, resolved.view(), request);
         ServiceView whole = resolved.whole().view();
@@ -132,9 +171,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
             return Reply.inParts(parts.get());
         }
         BodyKey key = new BodyKey(resolved.target(), request.all(), request.standby(), shownSite());
-        return whole.exists()
-                ? SharedLists.OF_PROCESS.get(key, whole, parts)
-                : Reply.of(parts.get().next());
+        return SharedLists.OF_PROCESS.get(key, whole, parts);
     }
 
     private Iterator<Buffer> encode(Targets.Resolved resolved, ServiceView view, Request request) {

@@ -42,6 +42,8 @@ export function serviceView(shared, name) {
   let rules;
   let failover;
   let protect;
+  /** Why the service has no endpoints, if it has none. */
+  let whyEmpty;
   /** The other sites whose copies are among the instances. */
   let otherSites = [];
   /** Lease IDs by instance. */
@@ -82,6 +84,7 @@ export function serviceView(shared, name) {
       heading.textContent = plain(service.name ?? name);
       shared.agent = agent;
       instances = service.instances;
+      whyEmpty = service.message && plain(service.message);
       rules = stored;
       failover = ruled;
       protect = kept;
@@ -139,6 +142,7 @@ export function serviceView(shared, name) {
       ...(own.length < instances.length ? [`${instances.length - own.length} from other sites`] : [])].join(', ');
     const suspects = number('suspect');
     warning.replaceChildren(...(suspects ? [protection(suspects)] : []),
+      ...(whyEmpty && instances.length ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'No endpoints: '), `${whyEmpty}.`))] : []),
       ...(failure ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'The instances may be outdated: '), failure.message))] : []));
     update(rule, [failover], () => 'failover', failoverPanel);
     update(split, [rules], () => 'split', shown => splitPanel(shown, actions));
@@ -146,7 +150,7 @@ export function serviceView(shared, name) {
     update(body, found.slice(0, limit).map(describe), card => card.instance.id, card => instanceCard(card, isCopy(card.instance) ? undefined : actions));
     rest.replaceChildren(...(found.length
       ? showMore(found.length, limit, () => { limit += PAGE; draw(); })
-      : [instances.length ? notice('No instance matches') : notice('No instances', 'The service is not registered. Its history shows what happened.')]));
+      : [instances.length ? notice('No instance matches') : notice('No instances', whyEmpty?.replace(/^t/, 'T').replace(/\w$/, '$&.'))]));
   }
 
   function isCopy({ site }) {

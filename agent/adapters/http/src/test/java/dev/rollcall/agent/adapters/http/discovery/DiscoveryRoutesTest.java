@@ -376,7 +376,10 @@ class DiscoveryRoutesTest {
         agent.storeUnavailable(false);
         Await.until("the loss is confirmed", () -> agent.post(confirm, "").status() == 200);
         assertEquals(
-                new JsonObject("{\"service\":\"orders\",\"endpoints\":[]}"), without(agent.get("/v1/services/orders")));
+                new JsonObject("{\"service\":\"orders\",\"endpoints\":[]}")
+                        .put("reason", "not-registered")
+                        .put("message", "the service is not registered"),
+                without(agent.get("/v1/services/orders")));
     }
 
     private static JsonObject without(Response response) {

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class EventStreamTest {
@@ -102,6 +103,50 @@ class EventStreamTest {
         assertEquals(
                 agent.registry.table().all().snapshot().service("orders").index(),
                 reader.last().getLong("index"));
+    }
+
+    @Test
+    void emptyListSaysWhyInLookupsAndStreams() {
+        Reader reader = open(HttpVersion.HTTP_1_1, "/v1/services/cart");
+        assertEquals("not-registered", reader.data(0).getString("reason"));
+        List<Status> statuses = List.of(Status.DRAINING, Status.STARTING, Status.CRITICAL, Status.PASSING);
+        List<String> reasons = List.of("all-drained", "all-starting", "all-failing", "");
+        for (int i = 0; i < statuses.size(); i++) {
+            agent.put("cart", "c" + i, statuses.get(i));
+            assertEquals(reasons.get(i), reader.data(i + 1).getString("reason", ""));
+            assertEquals(reasons.get(i), agent.get("/v1/services/cart").json().getString("reason", ""));
+            assertEquals(
+                    reasons.get(i),
+                    agent.get("/v1/services/cart?all=true").json().getString("reason", ""));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ordrs, not-registered, orders",
+        "ordrs:grpc, not-registered, orders",
+        "v2.ordrs, not-registered, orders",
+        "billing, not-registered, ''",
+        "billing?tag=a, not-registered, ''",
+        "v2.orders, no-such-subset, ''",
+        "orders?zone=moon, no-such-subset, ''",
+        "v2.orders:grpc, no-such-subset, ''",
+        "orders:grpc, no-such-port, ''",
+        "orders@moon, no-such-site, ''"
+    })
+    void namesThePartOfATargetThatIsMissing(String target, String reason, String nearest) {
+        String path = "/v1/services/" + target;
+        Await.until(
+                "the search has ended",
+                () -> agent.get(path).json().getString("nearest", "").equals(nearest));
+        assertEquals(reason, agent.get(path).json().getString("reason"));
+        assertEquals(reason, open(HttpVersion.HTTP_1_1, path).data(0).getString("reason"));
+        Await.until(
+                "a stream has the name",
+                () -> open(HttpVersion.HTTP_1_1, path)
+                        .data(0)
+                        .getString("nearest", "")
+                        .equals(nearest));
     }
 
     @Test

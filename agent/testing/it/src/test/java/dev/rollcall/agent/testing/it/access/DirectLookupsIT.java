@@ -119,6 +119,9 @@ class DirectLookupsIT {
             compareAll(lasting);
             // With two instances, the order of the records changes.
             List.of(DNS, RESOLVE).forEach(request -> awaitDirect(clientPort, () -> compare(lasting, request)));
+            Await.until(
+                    "the voter gives the name",
+                    () -> fresh(clientPort, get("/v1/services/webb")).contains("\"nearest\":\"web\""));
             register("w2");
             assertTrue(lasting.exchange(LIST).contains("w2"));
             compareAll(lasting);
@@ -229,6 +232,7 @@ class DirectLookupsIT {
                         lasting.exchange(request.replace("Bearer ", "Bearer x")).startsWith("HTTP/1.1 401"), request);
             }
             assertEquals(refused + 2 * requests.size(), metric(voterPort, REFUSALS));
+            checkAdvice(lasting, passwords);
             String resolve = get("/resolve?name=web&type=SRV", token);
             awaitDirect(voterPort, () -> assertTrue(lasting.exchange(resolve).contains("w1")));
 
@@ -240,6 +244,20 @@ class DirectLookupsIT {
             }
             assertFalse(lasting.exchange(resolve).contains("w1"));
         }
+    }
+
+    /** The nearest name is one that the caller may read. */
+    private void checkAdvice(Http1Connection lasting, String passwords) throws IOException {
+        Who root = Who.withToken(callers.ok(voterPort, "token", "create", "root", passwords));
+        callers.addUser(root, voterPort, "other", "READ", "rollcall/instances/wex/");
+        String token = "Authorization: Bearer " + callers.ok(voterPort, "token", "create", "other", passwords);
+        Await.until(
+                "root gets the name",
+                () -> callers.send(root, voterPort, "GET /v1/services/wex")
+                        .body()
+                        .contains("\"nearest\":\"web\""));
+        String response = lasting.exchange(get("/v1/services/wex", token));
+        assertTrue(response.contains("not-registered") && !response.contains("web"), response);
     }
 
     private void checkOutage() throws IOException {
