@@ -115,6 +115,7 @@ class TraefikIT {
             assertEquals(0, TestCommands.run(split, Map.of(), System.out, System.err));
             try (Program traefik = traefik(directory, address)) {
                 awaitResponses("stable");
+                Await.until("the watch has begun", () -> agent.metric("rollcall_table_holds_all") == 1);
                 voter.signal("STOP");
                 stable.stop(0);
                 awaitResponses("canary");
