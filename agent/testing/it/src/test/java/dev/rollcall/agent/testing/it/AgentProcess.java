@@ -1,6 +1,5 @@
 package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.client.fixture.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +32,9 @@ public final class AgentProcess implements AutoCloseable {
 
     private static final Pattern LISTENERS = Pattern.compile(
             "--(?:listen-(?:client|client-http|peer)-urls|initial-advertise-peer-urls|initial-cluster)[= ](\\S+)");
+    /** The tests of the starter use this class without the agent's modules. */
+    private static final Pattern LOOPBACK = Pattern.compile("(?i)127\\.[\\d.]+|\\[?::1]?|(.*\\.)?localhost");
+
     private static final Pattern WITHOUT_TLS = Pattern.compile("http://\\[?([^\\],]+)]?:\\d+");
 
     private final String name;
@@ -172,7 +174,7 @@ public final class AgentProcess implements AutoCloseable {
                 .matcher(String.join(" ", arguments))
                 .results()
                 .flatMap(flag -> WITHOUT_TLS.matcher(flag.group(1)).results())
-                .anyMatch(url -> !HostAddress.isLoopback(url.group(1)));
+                .anyMatch(url -> !LOOPBACK.matcher(url.group(1)).matches());
     }
 
     /** Sends SIGKILL, so that nothing is flushed and no peer is notified. */
