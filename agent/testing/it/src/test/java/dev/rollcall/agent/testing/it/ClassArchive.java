@@ -1,11 +1,11 @@
 package dev.rollcall.agent.testing.it;
 
-import dev.rollcall.storage.files.AtomicFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -68,7 +68,7 @@ final class ClassArchive {
         java(work, List.of("-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + next));
         // As with the launcher, agents start without an archive that this JDK cannot create.
         if (Files.exists(next)) {
-            AtomicFile.rename(next, archive);
+            Files.move(next, archive, StandardCopyOption.ATOMIC_MOVE);
         }
     }
 
