@@ -4,12 +4,15 @@ import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.platform.loop.VertxEventLoop;
 import io.netty.util.NetUtil;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.net.SocketAddress;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +26,11 @@ final class CalledAddress {
 
     private final HostLookup hosts;
 
-    /** Names whose lookup has not ended in time. A Eureka server repeats a slow batch, and sends no heartbeats meanwhile. */
-    private final Set<String> overdue = ConcurrentHashMap.newKeySet();
+    /**
+     * The lookups that have not ended, each with its time limit. A Eureka server repeats a slow batch. Its attempts share one limit, or an
+     * early one could register an instance again that a later batch has cancelled.
+     */
+    private final Map<String, Future<List<SocketAddress>>> running = new HashMap<>();
 
     CalledAddress(HostLookup hosts) {
         this.hosts = hosts;
@@ -41,17 +47,30 @@ final class CalledAddress {
         if (host == null || NetUtil.createByteArrayFromIpAddressString(host) != null) {
             return Future.succeededFuture(host == null ? ip : host);
         }
-        if (overdue.contains(host) || overdue.size() >= MAX_OVERDUE) {
-            return Future.succeededFuture(ip);
+        Future<List<SocketAddress>> shared = lookUp(host);
+        Context caller = Vertx.currentContext();
+        return (caller == null ? shared : VertxEventLoop.completeOn(caller, shared))
+                .map(found -> leadsElsewhere(host, found, ip) ? host : ip)
+                .otherwise(ip);
+    }
+
+    private synchronized Future<List<SocketAddress>> lookUp(String host) {
+        Future<List<SocketAddress>> known = running.get(host);
+        if (known != null) {
+            return known;
+        }
+        if (running.values().stream().filter(Future::isComplete).count() >= MAX_OVERDUE) {
+            return Future.failedFuture("the name server is silent");
         }
         Future<List<SocketAddress>> lookup = hosts.resolveAll(host, 1);
-        return lookup.timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .map(found -> leadsElsewhere(host, found, ip) ? host : ip)
-                .otherwise(cause -> {
-                    overdue.add(host);
-                    lookup.onComplete(ended -> overdue.remove(host));
-                    return ip;
-                });
+        Future<List<SocketAddress>> limited = lookup.timeout(TIMEOUT_MS, TimeUnit.MILLISECONDS);
+        running.put(host, limited);
+        lookup.onComplete(ended -> forget(host));
+        return limited;
+    }
+
+    private synchronized void forget(String host) {
+        running.remove(host);
     }
 
     /** Debian gives a host's own name a loopback address, which tells nothing of what other hosts resolve. */

@@ -12,9 +12,11 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceInstance;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.SocketAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,6 +96,17 @@ class InstanceInfoTest {
         CalledAddress addresses = new CalledAddress((host, port) -> Future.future(never -> {}));
         assertEquals("10.0.0.5", addresses.of("h", "10.0.0.5").await());
         assertEquals("10.0.0.5", addresses.of("h", "10.0.0.5").result());
+    }
+
+    @Test
+    void repeatedRegistrationsWaitForOneLookup() {
+        List<Promise<SocketAddress>> lookups = new ArrayList<>();
+        CalledAddress addresses = new CalledAddress((host, port) -> Future.future(lookups::add));
+        Future<String> first = addresses.of("h", "10.0.0.5");
+        Future<String> repeated = addresses.of("h", "10.0.0.6");
+        lookups.get(0).complete(SocketAddress.inetSocketAddress(1, "10.0.0.5"));
+        assertEquals(1, lookups.size());
+        assertEquals(List.of("10.0.0.5", "h"), List.of(first.await(), repeated.await()));
     }
 
     @ParameterizedTest
