@@ -273,7 +273,7 @@ class CommandsTest {
         responses.put("POST /v1/agent/drain?wait=true", drained);
         responses.put("POST /v1/agent/drain", drained);
         responses.put("GET /v1/services/orders?all=true", "{\"instances\":[]}");
-        responses.put("GET /v1/services/orders/keys", "{\"keys\":[]}");
+        responses.put("GET /v1/services/orders/keys", "{\"keys\":{}}");
         assertEquals(0, query("drain", "--wait", "orders"));
         assertEquals("rollcall: orders has no healthy instance left: see rollcall instances orders\n", stderr());
         assertEquals("""

@@ -478,7 +478,8 @@ public final class DiscoveryRoutes {
                     listener -> Targets.OF_PROCESS.subscribe(
                             candidates,
                             all ? lookup::observe : lookup::subscribe,
-                            new ExplainedStart(view -> service.explained(view, request, scope), listener)));
+                            new ServiceLookup.ExplainedStart(
+                                    view -> service.explained(view, request, scope), listener)));
         } catch (Targets.LimitException full) {
             streams.decrementAndGet();
             return Future.failedFuture(full);

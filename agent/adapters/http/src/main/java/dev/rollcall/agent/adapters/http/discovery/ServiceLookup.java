@@ -21,6 +21,8 @@ import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The lookup of one service in {@code /v1}, for the router and for the direct route. Thread-safe. */
@@ -57,6 +59,45 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
 
         private static String siteOf(List<Target> candidates) {
             return candidates.get(candidates.size() - 1).site();
+        }
+    }
+
+    /**
+     * Passes the lists of a stream on, and adds the advice of {@link #explained} as long as its service was never there. A later
+     * list overtakes one that waits for that. Confined to the event loop of the stream.
+     */
+    static final class ExplainedStart implements Targets.Listener {
+        private final Function<ServiceView, Future<ServiceView>> explain;
+        private final BiConsumer<ServiceView, Boolean> stream;
+        private long lists;
+        private boolean existed;
+        private boolean unsentReset;
+
+        ExplainedStart(Function<ServiceView, Future<ServiceView>> explain, BiConsumer<ServiceView, Boolean> stream) {
+            this.explain = explain;
+            this.stream = stream;
+        }
+
+        @Override
+        public void changed(Target target, ServiceView view, boolean reset) {
+            long number = ++lists;
+            unsentReset |= reset;
+            existed |= view.exists();
+            if (existed) {
+                send(view);
+                return;
+            }
+            explain.apply(view).onSuccess(explained -> {
+                if (number == lists) {
+                    send(explained);
+                }
+            });
+        }
+
+        private void send(ServiceView view) {
+            boolean reset = unsentReset;
+            unsentReset = false;
+            stream.accept(view, reset);
         }
     }
 
