@@ -25,7 +25,8 @@ import java.util.regex.Pattern;
  * an agent, its output is the agent's configuration. The environment applies to agents only: commands need {@code --endpoints}.
  */
 final class JarCommands {
-    private static final Pattern OPTION = Pattern.compile("(?m)(?<=^ {1,8}|^  -\\w, |\\[)--?[a-z][a-z0-9-]*");
+    private static final Pattern OPTION =
+            Pattern.compile("(?m)(?<=^ {1,8}|^  -\\w, |^ {6}--[a-z-]{1,30}, |\\[)--?[a-z][a-z0-9-]*");
     private static final Pattern COMMAND = Pattern.compile("(?m)(?<=^  )[a-z][a-z-]*(?=( \\S+)?  )");
 
     private static final Pattern VARIABLE = Pattern.compile("(?<=\\$)(ROLLCALL|ETCDCTL)_[A-Z_]+");
