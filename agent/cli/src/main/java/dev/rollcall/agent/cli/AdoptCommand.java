@@ -133,7 +133,8 @@ final class AdoptCommand extends KeyRuleCommand {
     private void scan(String below) {
         List<RegistryScan.Found> found;
         try (BlockingEtcdClient calls = etcdClient()) {
-            found = RegistryScan.of(calls, below, Stored.read(calls).rules());
+            found = RegistryScan.of(
+                    calls, below, KeyRuleStore.Stored.read(calls).rules());
         }
         List<JsonObject> rows = found.stream().map(RegistryScan.Found::toJson).toList();
         if (json() || !found.isEmpty()) {

@@ -184,7 +184,7 @@ final class AgentHttp implements AgentApi {
                 if (problem != null) {
                     problems.add(problem);
                 } else if (connected) {
-                    throw new CommandException(endpoint + " did not respond (" + HttpCall.reason(e)
+                    throw CommandException.unavailable(endpoint + " did not respond (" + HttpCall.reason(e)
                             + "): the request may have taken effect");
                 } else {
                     silent.add(endpoint + " (" + HttpCall.reason(e) + ")");
@@ -195,7 +195,8 @@ final class AgentHttp implements AgentApi {
             problems.add("no agent responds at " + String.join(", ", silent)
                     + ": check that it has started, or set --endpoints");
         }
-        throw new CommandException(String.join("; ", problems));
+        String all = String.join("; ", problems);
+        throw silent.isEmpty() ? new CommandException(all) : CommandException.unavailable(all);
     }
 
     private @Nullable String whyNoAgent(StoreEndpoint endpoint, HttpResult response) {

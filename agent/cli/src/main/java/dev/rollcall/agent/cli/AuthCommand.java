@@ -4,6 +4,7 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import dev.rollcall.agent.cli.migrate.AuthChanges;
+import dev.rollcall.agent.cli.settings.Grants;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.call.TokenFormats;
@@ -16,6 +17,7 @@ import dev.rollcall.storage.api.AuthEnableRequest;
 import dev.rollcall.storage.api.AuthRoleGetRequest;
 import dev.rollcall.storage.api.AuthRoleGetResponse;
 import dev.rollcall.storage.api.AuthRoleRevokePermissionRequest;
+import dev.rollcall.storage.api.AuthUserAddRequest;
 import dev.rollcall.storage.api.AuthUserDeleteRequest;
 import dev.rollcall.storage.api.AuthUserGetRequest;
 import dev.rollcall.storage.api.AuthUserGetResponse;
@@ -23,14 +25,18 @@ import dev.rollcall.storage.api.AuthUserRevokeRoleRequest;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Permission;
 import dev.rollcall.storage.api.Role;
+import dev.rollcall.storage.api.UserAddOptions;
 import dev.rollcall.storage.api.UserNames;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -46,6 +52,8 @@ import picocli.CommandLine.Parameters;
         subcommands = {
             AuthCommand.Init.class,
             AuthCommand.GrantService.class,
+            AuthCommand.GrantRules.class,
+            AuthCommand.GrantRead.class,
             AuthCommand.GrantKeys.class,
             AuthCommand.GrantSync.class,
             AuthCommand.GrantSite.class,
@@ -58,6 +66,8 @@ final class AuthCommand {
 
     /** Creates users and roles, and reports the files of their passwords. */
     abstract static class Change extends RootCommand implements AuthChanges {
+        private static final Pattern AGENT_RECORDS = Pattern.compile("rollcall/agents/((?:[\\w.-]|%40)+)/");
+
         final List<String> lines = new ArrayList<>();
         private final JsonObject passwordFiles = new JsonObject();
 
@@ -69,10 +79,65 @@ final class AuthCommand {
         /** Sends a request, and returns null for this error. */
         final <T extends Message> @Nullable T send(
                 EtcdError harmless, EtcdMethod method, Message request, Parser<T> parser) {
-            try (BlockingEtcdClient calls = etcdClient()) {
-                return calls.callUnless(harmless, method, request, parser);
+            try {
+                return withStore(calls -> Optional.ofNullable(calls.callUnless(harmless, method, request, parser)))
+                        .orElse(null);
             } finally {
                 logInAgainIfEnded();
+            }
+        }
+
+        /** Runs calls on a connection of their own. A command with many calls overrides this. */
+        <T> T withStore(Function<BlockingEtcdClient, T> use) {
+            try (BlockingEtcdClient calls = etcdClient()) {
+                return use.apply(calls);
+            }
+        }
+
+        /** Gives a user one of the {@link Roles}, and creates both if need be. */
+        final void grantRole(String user, Role role) {
+            String name = addRole(role);
+            if (name.startsWith(Roles.SYNC)) {
+                permissionsOf(name).stream()
+                        .filter(old -> !role.getKeyPermissionList().contains(old))
+                        .forEach(old -> revoke(name, old));
+            }
+            if (name.startsWith(Roles.SERVICE)) {
+                separateAgentRecords(name);
+                // The role comes last, so that a command that was cut off has not granted it.
+                user(user, addRole(Roles.ofAgents(user)));
+                grant(user, name);
+            } else {
+                user(user, name);
+            }
+        }
+
+        final void grantOrRevoke(String user, Role role, boolean revokes) {
+            if (revokes) {
+                revokeRole(user, role.getName().toStringUtf8());
+            } else {
+                grantRole(user, role);
+            }
+        }
+
+        final void revokeRole(String user, String role) {
+            var revoke = AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role);
+            change(EtcdError.ROLE_NOT_GRANTED, EtcdMethod.USER_REVOKE_ROLE, revoke.build());
+        }
+
+        /** Stored form: a role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
+        private void separateAgentRecords(String role) {
+            for (Permission permission : permissionsOf(role)) {
+                Matcher records = AGENT_RECORDS.matcher(permission.getKey().toStringUtf8());
+                if (!records.matches()) {
+                    continue;
+                }
+                String user = URLDecoder.decode(records.group(1), StandardCharsets.UTF_8);
+                AuthUserGetResponse found = findUser(user);
+                if (found != null && found.getRolesList().contains(role)) {
+                    grant(user, addRole(Roles.ofAgents(user)));
+                }
+                revoke(role, permission);
             }
         }
 
@@ -89,12 +154,26 @@ final class AuthCommand {
                 }
             } else if (findUser(name) != null) {
                 lines.add("user " + name + " exists: its password is unchanged; 'etcdctl user passwd' sets another");
+            } else if (!createsPasswords() && !Files.exists(file)) {
+                addUserWithoutPassword(name);
+                lines.add("user " + name + " is created without a password: see 'rollcall token create'");
             } else {
                 addUser(name, PasswordFile.readOrCreate(file));
                 lines.add("user " + name + " is created: its password is in " + file);
                 passwordFiles.put(name, file.toString());
             }
             grant(name, role);
+        }
+
+        boolean createsPasswords() {
+            return true;
+        }
+
+        final void addUserWithoutPassword(String name) {
+            var add = AuthUserAddRequest.newBuilder()
+                    .setName(name)
+                    .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
+            change(EtcdError.USER_EXISTS, EtcdMethod.USER_ADD, add.build());
         }
 
         final List<Permission> permissionsOf(String role) {
@@ -122,11 +201,18 @@ final class AuthCommand {
         }
 
         final void requireUser(String user) {
-            boolean reserved = user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER);
-            refuseIf(reserved, "the user " + user + " is reserved: name another with --for");
-            boolean valid = user.matches("(" + UserNames.HOST + ")?[A-Za-z0-9@_][A-Za-z0-9@._-]*");
-            String advice = "give --for a name of letters, digits, '@', '.', '_' and '-'";
-            refuseIf(!valid, "'" + user + "' cannot be the user of a service: " + advice);
+            problemOfUser(user).ifPresent(problem -> refuseIf(true, problem + " with --for"));
+        }
+
+        static Optional<String> problemOfUser(String user) {
+            if (user.equals(ROOT) || user.equals(TokenFormats.VOTER_USER)) {
+                return Optional.of("the user " + user + " is reserved: name another");
+            }
+            return user.matches("(" + UserNames.HOST + ")?[A-Za-z0-9@_][A-Za-z0-9@._-]*")
+                    ? Optional.empty()
+                    : Optional.of(
+                            "'" + user
+                                    + "' cannot be the user of a service: give a name of letters, digits, '@', '.', '_' and '-'");
         }
 
         final void report(JsonObject result) {
@@ -161,12 +247,12 @@ final class AuthCommand {
         private void grantKeyRules(String role) {
             List<KeyRule> rules;
             try (BlockingEtcdClient calls = etcdClient()) {
-                rules = KeyRuleCommand.Stored.read(calls).rules();
+                rules = KeyRuleStore.Stored.read(calls).rules();
             }
             addRole(
                     role,
                     rules.stream()
-                            .flatMap(rule -> Stream.ofNullable(KeyRuleCommand.permissionFor(rule.prefix(), rules)))
+                            .flatMap(rule -> Stream.ofNullable(KeyRuleStore.permissionFor(rule.prefix(), rules)))
                             .toList());
         }
     }
@@ -179,8 +265,6 @@ final class AuthCommand {
             },
             footer = {"", "Example: rollcall auth grant-service 'team-a-*'"})
     static final class GrantService extends Change implements Runnable {
-        private static final Pattern AGENT_RECORDS = Pattern.compile("rollcall/agents/((?:[\\w.-]|%40)+)/");
-
         @Parameters(
                 paramLabel = "SERVICE",
                 arity = "1..*",
@@ -215,36 +299,69 @@ final class AuthCommand {
 
         private JsonObject grantService(String service) {
             String user = userOf(service);
-            String role = addRole(Roles.ofService(service));
-            separateAgentRecords(role);
-            user(user, role);
-            grantAgentRecords(user);
+            Role role = Roles.ofService(service);
+            grantRole(user, role);
             lines.add("user " + user + " may change " + service
                     + (user.startsWith(UserNames.HOST)
                             ? ""
                             : ": start its agents with --agent-user " + user + " --agent-password-file FILE"));
-            return JsonObject.of("user", user, "role", role);
+            return JsonObject.of("user", user, "role", role.getName().toStringUtf8());
         }
+    }
 
-        /** Several users can share the role of a service, so each has a second one for the records of its agents. */
-        private void grantAgentRecords(String user) {
-            grant(user, addRole(Roles.ofAgents(user)));
+    @Command(
+            name = "grant-rules",
+            description =
+                    "Lets a user change the split, the failover and the protection of services, but not their instances.",
+            footer = {"", "Example: rollcall auth grant-rules web 'team-a-*' --for release"})
+    static final class GrantRules extends Change implements Runnable {
+        @Parameters(
+                paramLabel = "SERVICE",
+                arity = "1..*",
+                split = Values.COMMA,
+                splitSynopsisLabel = ",",
+                description = "names, prefixes that end with *, or * for all")
+        private List<String> services = new ArrayList<>();
+
+        @Option(
+                names = "--for",
+                required = true,
+                paramLabel = "USER",
+                description = "new or existing user, or host:NAME")
+        private String user = "";
+
+        @Option(names = "--undo", description = "ends the grant")
+        private boolean undo;
+
+        @Override
+        public void run() {
+            requireUser(user);
+            List<Role> roles =
+                    parse("", () -> services.stream().map(Roles::ofRules).toList());
+            roles.forEach(role -> grantOrRevoke(user, role, undo));
+            lines.add("user " + user + (undo ? " has no grant for" : " may change") + " the rules of "
+                    + String.join(", ", services));
+            report(JsonObject.of("user", user, "services", services));
         }
+    }
 
-        /** Stored form: a role of 0.2.0 includes the agent records of all its users. Each user gets its own before the role loses them. */
-        private void separateAgentRecords(String role) {
-            for (Permission permission : permissionsOf(role)) {
-                Matcher records = AGENT_RECORDS.matcher(permission.getKey().toStringUtf8());
-                if (!records.matches()) {
-                    continue;
-                }
-                String user = URLDecoder.decode(records.group(1), StandardCharsets.UTF_8);
-                AuthUserGetResponse found = findUser(user);
-                if (found != null && found.getRolesList().contains(role)) {
-                    grantAgentRecords(user);
-                }
-                revoke(role, permission);
-            }
+    @Command(
+            name = "grant-read",
+            description = "Lets a user read all services and settings, as a monitor or rollcall diff does.",
+            footer = {"", "Example: rollcall auth grant-read prometheus && rollcall token create prometheus"})
+    static final class GrantRead extends Change implements Runnable {
+        @Parameters(paramLabel = "USER", description = "new or existing user")
+        private String user = "";
+
+        @Option(names = "--undo", description = "ends the grant")
+        private boolean undo;
+
+        @Override
+        public void run() {
+            requireUser(user);
+            grantOrRevoke(user, Roles.ofReaders(), undo);
+            lines.add("user " + user + (undo ? " has no grant to read" : " may read") + " all services");
+            report(JsonObject.of("user", user, "role", Roles.READER));
         }
     }
 
@@ -275,23 +392,9 @@ final class AuthCommand {
         @Override
         public void run() {
             requireUser(user);
-            refuseIf(!prefix.matches("(?s).*[!-~]"), "the prefix has to end with a slash or another ASCII character");
-            refuseIf(
-                    KeyRule.isReserved(prefix)
-                            || "rollcall/".startsWith(prefix)
-                            || "rollcall-voters/".startsWith(prefix),
-                    "the prefix has Rollcall's own keys: use grant-service");
-            if (!off) {
-                user(user, addRole(Roles.ofKeys(prefix, !readOnly)));
-            }
-            for (boolean writes : List.of(true, false)) {
-                if (off || writes == readOnly) {
-                    String role = Roles.ofKeys(prefix, writes).getName().toStringUtf8();
-                    var revoke =
-                            AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role);
-                    change(EtcdError.ROLE_NOT_GRANTED, EtcdMethod.USER_REVOKE_ROLE, revoke.build());
-                }
-            }
+            parse("", () -> Grants.requireKeys(prefix));
+            grantOrRevoke(user, Roles.ofKeys(prefix, !readOnly), off);
+            grantOrRevoke(user, Roles.ofKeys(prefix, readOnly), true);
             String right = off ? "has no grant for" : readOnly ? "may read" : "may read and write";
             lines.add("user " + user + " " + right + " the keys below " + PlainText.escape(prefix));
             report(JsonObject.of("user", user, "prefix", prefix));
@@ -309,8 +412,9 @@ final class AuthCommand {
 
         @Override
         public void run() {
-            String user = addRole(Roles.ofSite(parse("", () -> SiteDirectory.requireName(site))));
-            user(user, user);
+            Role role = Roles.ofSite(parse("", () -> SiteDirectory.requireName(site)));
+            String user = role.getName().toStringUtf8();
+            grantRole(user, role);
             lines.add("user " + user + " may read the instances; next: rollcall token create " + user);
             report(JsonObject.of("user", user, "role", user));
         }
@@ -341,19 +445,8 @@ final class AuthCommand {
         public void run() {
             requireUser(user);
             refuseIf(!Labels.of(cluster).equals(cluster), "--cluster takes a DNS label: use a-z, 0-9 and '-'");
-            List<Permission> permissions = new ArrayList<>(List.of(Roles.readsAll()));
-            permissions.add(Roles.writable("rollcall/imports/" + cluster + "/"));
-            for (String service : services) {
-                String keys = service.equals("*") ? "" : keysOf(service);
-                permissions.add(Roles.writable("rollcall/instances/" + keys));
-                permissions.add(Roles.writable("rollcall/endpoints/" + keys));
-            }
-            String role = "sync-" + cluster;
-            addRole(role, permissions);
-            permissionsOf(role).stream()
-                    .filter(old -> !permissions.contains(old))
-                    .forEach(old -> revoke(role, old));
-            user(user, role);
+            String role = Roles.SYNC + cluster;
+            grantRole(user, parse("", () -> Roles.ofSync(cluster, services)));
             lines.add("user " + user + " may register "
                     + (services.isEmpty() ? "no service" : String.join(", ", services))
                     + ": start the sync with --user " + user + " --password-file FILE");
@@ -391,11 +484,7 @@ final class AuthCommand {
                         (found == null ? "there is no user " + user : user + " was not granted all of these")
                                 + ": see 'rollcall auth list'");
             }
-            for (String role : roles) {
-                var revoke =
-                        AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role);
-                change(EtcdError.ROLE_NOT_GRANTED, EtcdMethod.USER_REVOKE_ROLE, revoke.build());
-            }
+            roles.forEach(role -> revokeRole(user, role));
             printResult(
                     JsonObject.of("user", user, "revoked", roles),
                     "user " + user + " has lost the roles " + String.join(", ", roles));

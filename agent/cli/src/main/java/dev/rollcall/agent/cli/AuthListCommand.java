@@ -84,6 +84,11 @@ final class AuthListCommand extends RootCommand implements Runnable {
                 throw new CommandException(e.text());
             }
         }
+        return users(calls);
+    }
+
+    /** Returns the users with their roles, with the methods of etcd. */
+    static DescribeResponse users(BlockingEtcdClient calls) {
         DescribeResponse.Builder all = DescribeResponse.newBuilder();
         for (String name : calls.call(
                         EtcdMethod.USER_LIST, AuthUserListRequest.getDefaultInstance(), AuthUserListResponse.parser())

@@ -62,6 +62,8 @@ final class BlockingEtcdClient implements AutoCloseable {
     /** Codes that another server of HTTP/2 causes. */
     private static final Set<Integer> OTHER_SERVER = Set.of(GrpcStatus.UNKNOWN, GrpcStatus.UNIMPLEMENTED);
 
+    private static final Set<Integer> UNAVAILABLE = Set.of(GrpcStatus.UNAVAILABLE, GrpcStatus.DEADLINE_EXCEEDED);
+
     private final Vertx vertx = newVertx();
     private final Context loop = vertx.getOrCreateContext();
     private final Upstream upstream;
@@ -168,10 +170,12 @@ final class BlockingEtcdClient implements AutoCloseable {
                     .toCompletableFuture()
                     .get(TIMEOUT_MS + CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new CommandException(
-                    String.valueOf(response.cause().getMessage()).replaceFirst("^rollcall: ", ""));
+            String line = String.valueOf(response.cause().getMessage()).replaceFirst("^rollcall: ", "");
+            throw response.cause() instanceof EtcdException error && UNAVAILABLE.contains(error.code())
+                    ? CommandException.unavailable(line)
+                    : new CommandException(line);
         } catch (TimeoutException e) {
-            throw new CommandException("no response within " + TIMEOUT_MS / 1_000 + " s");
+            throw CommandException.unavailable("no response within " + TIMEOUT_MS / 1_000 + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandException("interrupted");

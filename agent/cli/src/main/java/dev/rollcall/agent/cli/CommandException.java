@@ -12,6 +12,7 @@ public final class CommandException extends RuntimeException {
     private static final String PROGRAM_PREFIX = "rollcall: ";
 
     private final int httpStatus;
+    private final boolean mayPass;
 
     /** Removes the program name, since messages of the client library already begin with it. */
     public CommandException(String line) {
@@ -19,8 +20,23 @@ public final class CommandException extends RuntimeException {
     }
 
     CommandException(String line, int httpStatus) {
+        this(line, httpStatus, httpStatus >= 502 && httpStatus <= 504);
+    }
+
+    private CommandException(String line, int httpStatus, boolean mayPass) {
         super(line.startsWith(PROGRAM_PREFIX) ? line.substring(PROGRAM_PREFIX.length()) : line, null, false, false);
         this.httpStatus = httpStatus;
+        this.mayPass = mayPass;
+    }
+
+    /** Creates the error for an agent or a store that has not responded. */
+    static CommandException unavailable(String line) {
+        return new CommandException(line, 0, true);
+    }
+
+    /** Whether a later attempt can succeed, as after a change of the leader. */
+    boolean mayPass() {
+        return mayPass;
     }
 
     /**

@@ -21,6 +21,7 @@ import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
 import dev.rollcall.storage.api.HolderKind;
 import dev.rollcall.storage.api.InvitationText;
+import dev.rollcall.storage.api.RequestOp;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -109,10 +110,8 @@ final class SiteAddCommand extends SiteCommand.Change {
         }
         SiteLink link = parse("", InvitationLine.isOne(join) ? this::linkByInvitation : this::link);
         String definition = parse("", link::encode);
-        String state = get(SiteDirectory.LINKS + site);
-        JsonObject connecting = LinkState.connecting(System.currentTimeMillis()).encode();
-        state = state.isEmpty() ? connecting.encode() : state;
-        var stored = execute(set(SiteLink.DEFINITIONS + site, definition), set(SiteDirectory.LINKS + site, state));
+        var stored = execute(
+                storing(site, definition, get(SiteDirectory.LINKS + site)).toArray(RequestOp[]::new));
         long revision = stored.getHeader().getRevision();
         JsonReader report = force ? new JsonReader(link.withoutSecrets()) : awaitCopy(revision);
         if (!force && !report.flag("copied")) {

@@ -7,6 +7,7 @@ import dev.rollcall.agent.storeclient.KeyRange;
 import dev.rollcall.agent.storeclient.TxnParts;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
@@ -81,11 +82,24 @@ final class SiteCommand {
             return value.isEmpty() ? TxnParts.delete(bytes) : TxnParts.put(bytes, ByteString.copyFromUtf8(value), 0);
         }
 
-        /** The importer writes only while the definition is unchanged, so no copy follows this. */
         final void removeLink() {
+            execute(removalOf(site).toArray(RequestOp[]::new));
+        }
+
+        /** The importer writes only while the definition is unchanged, so no copy follows this. */
+        static List<RequestOp> removalOf(String site) {
             RequestOp copies = TxnParts.delete(KeyRange.prefix(ByteString.copyFromUtf8(SiteCopy.prefix(site))));
             RequestOp definition = set(SiteLink.DEFINITIONS + site, "");
-            execute(definition, set(SiteDirectory.LINKS + site, ""), set(SiteLink.REPORTS + site, ""), copies);
+            return List.of(definition, set(SiteDirectory.LINKS + site, ""), set(SiteLink.REPORTS + site, ""), copies);
+        }
+
+        /** @param state that of the link; empty for a new one */
+        static List<RequestOp> storing(String site, String definition, String state) {
+            String first =
+                    LinkState.connecting(System.currentTimeMillis()).encode().encode();
+            return List.of(
+                    set(SiteLink.DEFINITIONS + site, definition),
+                    set(SiteDirectory.LINKS + site, state.isEmpty() ? first : state));
         }
     }
 

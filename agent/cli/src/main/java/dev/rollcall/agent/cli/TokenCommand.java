@@ -5,8 +5,6 @@ import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.AccessToken;
-import dev.rollcall.storage.api.AuthUserAddRequest;
-import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.Role;
 import dev.rollcall.storage.api.TokenCreateRequest;
 import dev.rollcall.storage.api.TokenCreateResponse;
@@ -14,7 +12,6 @@ import dev.rollcall.storage.api.TokenListRequest;
 import dev.rollcall.storage.api.TokenListResponse;
 import dev.rollcall.storage.api.TokenRevokeRequest;
 import dev.rollcall.storage.api.TokenRevokeResponse;
-import dev.rollcall.storage.api.UserAddOptions;
 import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,10 +90,7 @@ final class TokenCommand {
                     : services.stream()
                             .map(service -> parse("--services: ", () -> Roles.ofService(service.strip())))
                             .toList();
-            var add = AuthUserAddRequest.newBuilder()
-                    .setName(user)
-                    .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
-            change(EtcdError.USER_EXISTS, EtcdMethod.USER_ADD, add.build());
+            addUserWithoutPassword(user);
             roles.forEach(role -> grant(user, addRole(role)));
         }
 

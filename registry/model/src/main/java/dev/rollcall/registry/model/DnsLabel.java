@@ -23,7 +23,7 @@ public final class DnsLabel {
      * @param what name of the field for the error message, for example "service name"
      * @throws InvalidServiceException if it is not valid
      */
-    static String require(String what, String text) {
+    public static String require(String what, String text) {
         if (!isLegal(text)) {
             throw new InvalidServiceException(what + " '" + text
                     + "' is not a DNS label: use 1 to 63 of a-z, 0-9 and '-', not starting or ending with '-'");

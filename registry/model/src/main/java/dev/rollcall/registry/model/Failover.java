@@ -17,6 +17,8 @@ import java.util.Set;
 public record Failover(List<String> to, int below, Duration returnAfter, List<String> tags) {
     public static final Failover OFF = new Failover(List.of(), 1, Duration.ofSeconds(30), List.of());
 
+    public static final List<String> FIELDS = List.of("to", "below", "returnAfterSeconds", "tags");
+
     private static final int MAX_BELOW = 100_000;
     private static final int MAX_TAGS = 16;
     private static final int MAX_TAG_LENGTH = 255;

@@ -139,23 +139,31 @@ public record KeyRule(
         return value;
     }
 
+    /** Reads the result of {@link #encode()}. */
+    public static KeyRule decode(JsonReader rule) {
+        return new KeyRule(
+                rule.has("publish"),
+                rule.text(rule.has("publish") ? "publish" : "adopt"),
+                KeyFormat.parse(rule.text("format")),
+                rule.text("service"),
+                rule.texts("services"),
+                rule.text("check"));
+    }
+
     /** Returns no rules for an empty text. */
     public static List<KeyRule> decode(String value) {
         checkLength("the list of rules", value, MAX_CHARACTERS);
         JsonReader all = new JsonReader(JsonReader.parseObject("the list of rules", value.isEmpty() ? "{}" : value));
-        List<KeyRule> rules = all.children("rules").stream()
-                .map(rule -> new KeyRule(
-                        rule.has("publish"),
-                        rule.text(rule.has("publish") ? "publish" : "adopt"),
-                        KeyFormat.parse(rule.text("format")),
-                        rule.text("service"),
-                        rule.texts("services"),
-                        rule.text("check")))
-                .toList();
+        List<KeyRule> rules =
+                all.children("rules").stream().map(KeyRule::decode).toList();
         checkCount("rules", rules.size(), MAX_RULES);
         long places = rules.stream().map(KeyRule::place).distinct().count();
         Validation.check(places == rules.size(), "two rules have the same prefix");
         return rules;
+    }
+
+    public Setting setting() {
+        return new Setting(Setting.Kind.KEYS, place(), encode(), "");
     }
 
     /** Returns what identifies the rule, such as {@code adopt orders.rpc/}. */

@@ -26,6 +26,7 @@ public record SiteLink(
     private static final int MAX_CHARACTERS = 24 << 10;
 
     private static final int MAX_SERVICES = 1_000;
+    private static final int DEFAULT_EXPIRY_SECONDS = 86_400;
     private static final int MIN_EXPIRY_SECONDS = 10;
 
     public SiteLink {
@@ -37,21 +38,26 @@ public record SiteLink(
 
     /** Reads the result of {@link #encode}, or throws {@link InvalidServiceException}. */
     public static SiteLink decode(String value) {
-        JsonReader json = new JsonReader(JsonReader.parseObject("the link", value));
-        Duration expireAfter = Duration.ofSeconds(json.number("expireAfterSeconds"));
+        return decode(new JsonReader(JsonReader.parseObject("the link", value)));
+    }
+
+    /** Also reads the result of {@link #withoutSecrets}. */
+    public static SiteLink decode(JsonReader json) {
+        Duration expireAfter = Duration.ofSeconds(json.number("expireAfterSeconds", DEFAULT_EXPIRY_SECONDS));
         return new SiteLink(
                 json.texts("join"), json.texts("services"), expireAfter, json.textMap("secrets"), json.flag("forced"));
     }
 
     public String encode() {
-        String value =
-                withoutSecrets().put("secrets", secrets).put("forced", forced).encode();
+        String value = withoutSecrets().put("secrets", secrets).encode();
         Validation.checkLength("the link with its certificates and services", value, MAX_CHARACTERS);
         return value;
     }
 
     public JsonObject withoutSecrets() {
-        return JsonObject.of("join", join, "services", services, "expireAfterSeconds", expireAfter.toSeconds());
+        JsonObject json =
+                JsonObject.of("join", join, "services", services, "expireAfterSeconds", expireAfter.toSeconds());
+        return forced ? json.put("forced", true) : json;
     }
 
     @Override

@@ -231,6 +231,15 @@ public final class Gate {
         http.proceed(attachScope(http));
     }
 
+    /** Returns what a request for metrics may read. One without credentials is usual there, so its failure is no refusal. */
+    public Future<ReadScope> scopeOfScrape(ApiRequest http) {
+        if (caller(http).hasCredentials() || isTrusted(http)) {
+            return attachScope(http).map(attached -> ReadScope.of(http));
+        }
+        ReadScope known = directScope(http.head());
+        return known == null ? Future.failedFuture("no credentials") : Future.succeededFuture(known);
+    }
+
     private Future<?> attachScope(ApiRequest http) {
         if (http.attached(ReadScope.class) != null || (!policy.readPermission() && isInsider(http))) {
             return Future.succeededFuture();
@@ -435,6 +444,18 @@ public final class Gate {
                 : identities.of(request.caller(), false).compose(rights -> answered(request, rights));
         return caller.compose(rights -> rights.select(Rights.Action.WRITE, services))
                 .recover(cause -> Future.succeededFuture(service -> false));
+    }
+
+    /** Asks about the user with whose permissions a change would be made, and refuses no caller without credentials. */
+    <T> Future<T> effectiveRights(ApiRequest http, BiFunction<String, Rights, Future<T>> question) {
+        Request request = request(http);
+        if (!isAuthenticationEnabled()) {
+            return question.apply("", GrantedRights.UNLIMITED);
+        }
+        boolean asAgent = actsAsAgent(request);
+        return (asAgent ? identities.ofAgent(false) : identities.of(request.caller(), false))
+                .compose(rights -> question.apply(asAgent ? users.name() : rights.user(), rights))
+                .recover(cause -> Future.failedFuture(failure(request, cause)));
     }
 
     /** Whether the DNS listeners show the metadata of instances to a client on this host, or to one on another. */

@@ -4,6 +4,7 @@ import dev.rollcall.agent.discovery.keyvalue.EtcdKeyValue;
 import dev.rollcall.agent.storeclient.EtcdClient;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.Caller;
+import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
@@ -61,6 +62,28 @@ public final class Permit {
     /** Checks that the caller may write all these services. */
     public Future<Void> require(Collection<String> services) {
         return gate.require(request, rights, Rights.Action.WRITE, services);
+    }
+
+    /** Checks that the caller may write a service, or has been granted its rules. */
+    public Future<Void> requireRules(String service) {
+        return mayChangeRules(service).compose(may -> may ? Future.succeededFuture() : require(List.of(service)));
+    }
+
+    private Future<Boolean> mayChangeRules(String service) {
+        return select(List.of(service, Roles.RULES_OF + service), Function.identity())
+                .map(some -> !some.isEmpty());
+    }
+
+    /** Checks that the caller could read the keys with a prefix itself. */
+    public Future<?> requireReadable(String prefix) {
+        Backend own = request.caller().hasCredentials()
+                ? new TokenBackend(gate.users.clients(), request.caller())
+                : gate.users.agent();
+        return ProbedRights.read(new EtcdClient(gate.vertx, own), prefix)
+                .recover(cause -> Future.failedFuture(
+                        StoreErrors.isDenied(cause)
+                                ? forbidden("Permission denied: this needs read permission on " + prefix)
+                                : cause));
     }
 
     /** Returns the elements whose service the caller may write. */

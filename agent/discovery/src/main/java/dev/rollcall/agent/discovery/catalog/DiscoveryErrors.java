@@ -9,6 +9,7 @@ import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.core.table.Targets;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.SettingChange;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,9 @@ public final class DiscoveryErrors {
                 case CONFLICT -> 409;
                 case UNAVAILABLE -> 503;
             };
+        }
+        if (cause instanceof SettingChange.ConflictException) {
+            return 409;
         }
         if (cause instanceof RegistrationRefusedException refused) {
             return refused.isDenied() ? 403 : 503;

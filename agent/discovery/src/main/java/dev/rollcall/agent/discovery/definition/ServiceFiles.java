@@ -2,6 +2,7 @@ package dev.rollcall.agent.discovery.definition;
 
 import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.FileNames;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -17,14 +18,8 @@ import java.util.stream.Stream;
 
 /** Reads the texts of {@code --services-file} or {@code --config-dir}, each of which names a file or a directory. */
 public record ServiceFiles(long maxCharacters, boolean consulFormat) {
-    private static final Pattern READ = Pattern.compile("(?is).*\\.(yaml|yml|json)");
-
     /** As in Consul, hidden files count. The exceptions are the lock files of Emacs and the metadata of macOS. */
     private static final Pattern READ_OF_CONSUL = Pattern.compile("(?s)(?!\\.[#_]).*\\.(hcl|json)");
-
-    /** Hidden files, and what editors and package managers leave behind. */
-    private static final Pattern LEFTOVER =
-            Pattern.compile("(?is)[.#].*|.*~|.*\\.(bak|old|orig|save|swp|tmp|disabled|rpm\\w+|dpkg-\\w+|ucf-\\w+)");
 
     private static final Pattern SERVICES_KEY = Pattern.compile("(?m)^services *:|\"services\" *:");
 
@@ -102,10 +97,8 @@ public record ServiceFiles(long maxCharacters, boolean consulFormat) {
         for (Path file : entries) {
             String name = String.valueOf(file.getFileName());
             Path shown = path.resolve(name);
-            boolean leftover = LEFTOVER.matcher(name).matches();
-            boolean read = consulFormat
-                    ? READ_OF_CONSUL.matcher(name).matches()
-                    : !leftover && READ.matcher(name).matches();
+            boolean leftover = FileNames.isLeftover(name);
+            boolean read = consulFormat ? READ_OF_CONSUL.matcher(name).matches() : !leftover && FileNames.isYaml(name);
             if (!read || Files.isDirectory(file)) {
                 if (!leftover && !consulFormat && listsServices(file)) {
                     throw new IOException(shown + " lists services, but is not read: let its name end with .yaml, or"

@@ -14,14 +14,21 @@ import dev.rollcall.registry.core.register.external.ExternalServices;
 import dev.rollcall.registry.core.register.external.ExternalServices.Entry;
 import dev.rollcall.registry.core.register.heartbeat.HeartbeatInstances;
 import dev.rollcall.registry.core.store.KeyValue;
+import dev.rollcall.registry.model.AppliedMark;
 import dev.rollcall.registry.model.CheckDefinition;
+import dev.rollcall.registry.model.DnsLabel;
+import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.NodeState;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.model.ServiceInstance;
+import dev.rollcall.registry.model.Setting;
+import dev.rollcall.registry.model.SettingChange;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -79,6 +86,59 @@ public final class ExternalRegistrar {
                 .compose(owner -> site.admit(given.name()))
                 .compose(admitted ->
                         given.id() == null ? putWithDerivedId(permit, given) : put(permit, given, earlier -> true));
+    }
+
+    /**
+     * Sets or removes a definition, unless it has changed since the caller has read it.
+     *
+     * @param given null to remove it
+     * @param describe returns the setting of the current definition, or of null
+     */
+    public Future<?> apply(
+            Permit permit,
+            SettingChange change,
+            @Nullable ServiceDefinition given,
+            Function<@Nullable ExternalService, Setting> describe,
+            Applying how) {
+        String[] name = change.to().name().split("/", 2);
+        String service = DnsLabel.require("service name", name[0]);
+        String id = DnsLabel.require("id", name.length == 2 ? name[1] : "");
+        StoreWriter writer = withReason(permit.writer(service), InstanceRecord.instanceKey(service, id), how.reason());
+        Future<Void> permitted = permit.require(List.of(service));
+        if (given == null) {
+            Predicate<@Nullable ExternalService> isDue =
+                    stored -> change.isDue(describe.apply(stored)) && !how.dryRun();
+            return permitted.compose(may -> services.deregister(service, id, permit.userOrAgent(), isDue, writer));
+        }
+        ExternalService wanted = new ExternalService(given, ExternalService.DEFAULT_NODE, "", permit.userOrAgent());
+        if (!wanted.key().equals(ExternalService.key(service, id))) {
+            throw new InvalidServiceException("the definition is that of " + wanted.service() + "/" + wanted.id());
+        }
+        Function<@Nullable ExternalService, ExternalService> define = stored -> change.isDue(describe.apply(stored))
+                ? (stored != null && change.keepsValue() ? stored : wanted)
+                        .ownedBy(change.to().owner())
+                : Objects.requireNonNull(stored);
+        return permitted
+                .compose(may -> site.admit(service))
+                .compose(
+                        admitted -> services.register(service, id, define, how.dryRun() ? writer.rehearsed() : writer));
+    }
+
+    /** The history reads the reason from the record. The next writer of that record drops it. */
+    private static StoreWriter withReason(StoreWriter writer, String record, String reason) {
+        UnaryOperator<KeyValue.Op> noted =
+                op -> op instanceof KeyValue.Put put && put.key().equals(record)
+                        ? new KeyValue.Put(
+                                record,
+                                new JsonObject(put.value())
+                                        .put(AppliedMark.REASON, reason)
+                                        .encode(),
+                                put.lease())
+                        : op;
+        return reason.isEmpty()
+                ? writer
+                : (conditions, operations) ->
+                        writer.write(conditions, operations.stream().map(noted).toList());
     }
 
     /** Two addresses or ports can have the same default id. The second one gets another id, and keeps it. */
@@ -248,12 +308,8 @@ public final class ExternalRegistrar {
             return services.matching(wanted).compose(found -> permit.select(found, Entry::service));
         }
 
-        /** The store checks permissions and space also for a write whose condition is false. */
         private StoreWriter rehearsed(StoreWriter writer) {
-            StoreWriter withoutEffect = (conditions, operations) -> writer.write(
-                            List.of(new KeyValue.Compare(conditions.get(0).key(), Long.MAX_VALUE)), operations)
-                    .map(new KeyValue.TxnResult(true, 0, List.of()));
-            return dryRun ? withoutEffect : writer;
+            return dryRun ? writer.rehearsed() : writer;
         }
     }
 

@@ -251,6 +251,7 @@ public final class MemberBackend implements Backend, AutoCloseable {
             case MEMBER_LIST -> cluster.list(Requests.parse(MemberListRequest.parser(), body), context);
             case MOVE_LEADER -> maintenance.moveLeader(Requests.parse(MoveLeaderRequest.parser(), body), context);
             case ALARM -> maintenance.alarm(body, context);
+            case GRANT_LIST -> identities.listGrants(context);
             case TOKEN_CREATE -> identities.createToken(body, context);
             case TOKEN_LIST -> identities.listTokens(body, context);
             case TOKEN_REVOKE -> identities.revokeToken(body, context);

@@ -52,6 +52,7 @@ public enum EtcdMethod {
     OBSERVE("v3electionpb", "Election", "Observe", Kind.STREAM),
     RESIGN("v3electionpb", "Election", "Resign", Kind.WRITE),
     IDENTIFY("rollcallpb", "Access", "Identify", Kind.READ),
+    GRANT_LIST("rollcallpb", "Access", "GrantList", Kind.READ),
     TOKEN_CREATE("rollcallpb", "Access", "TokenCreate", Kind.WRITE),
     TOKEN_LIST("rollcallpb", "Access", "TokenList", Kind.READ),
     TOKEN_REVOKE("rollcallpb", "Access", "TokenRevoke", Kind.WRITE),

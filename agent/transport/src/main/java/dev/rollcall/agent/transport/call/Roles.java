@@ -8,13 +8,92 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The roles that {@code rollcall auth} and invitations create. */
 public final class Roles {
     /** Precedes the label of a service, or a prefix with its {@code *}. */
     public static final String SERVICE = "service-";
 
+    /** Precedes the same in the role that may change only the rules. */
+    public static final String RULES = "rules-";
+
+    /**
+     * Precedes the label of a service in a name below {@code rollcall/instances/} that no service has. Write permission for it stands for the
+     * rules, because no range of keys has only the rules of several services.
+     */
+    public static final String RULES_OF = "~rules/";
+
+    public static final String KEYS = "keys:";
+    public static final String READ_KEYS = "read-keys:";
+    public static final String SITE = "site-";
+    public static final String SYNC = "sync-";
+    public static final String READER = "rollcall-reader";
+
     private Roles() {}
+
+    /** Whether a role is one of those that the commands of {@code rollcall auth} grant. */
+    public static boolean isGrant(String role) {
+        return role.equals(READER)
+                || Stream.of(SERVICE, RULES, KEYS, READ_KEYS, SITE, SYNC).anyMatch(role::startsWith);
+    }
+
+    /**
+     * Returns the role that may change the split, the failover and the protection of a service, of all with a prefix, or of {@code *}.
+     *
+     * @throws IllegalArgumentException with a message for the user
+     */
+    public static Role ofRules(String service) {
+        String keys = service.equals("*") ? "" : keysOf(service);
+        List<Permission> permissions =
+                new ArrayList<>(List.of(readsAll(), writable("rollcall/instances/" + RULES_OF + keys)));
+        if (service.endsWith("*")) {
+            return role(RULES + service, permissions);
+        }
+        // An agent whose own user may not write this key does that as the caller.
+        permissions.add(writableKey("rollcall/instances/" + keys + ".rules"));
+        return role(RULES + Labels.of(service), permissions);
+    }
+
+    /**
+     * Returns the role for the sync of a Kubernetes cluster.
+     *
+     * @param services names, prefixes that end with {@code *}, or {@code *}
+     * @throws IllegalArgumentException with a message for the user
+     */
+    public static Role ofSync(String cluster, List<String> services) {
+        if (!Labels.of(cluster).equals(cluster)) {
+            throw new IllegalArgumentException("the name of a cluster is a DNS label: use a-z, 0-9 and '-'");
+        }
+        List<Permission> permissions =
+                new ArrayList<>(List.of(readsAll(), writable("rollcall/imports/" + cluster + "/")));
+        for (String service : services) {
+            String keys = service.equals("*") ? "" : keysOf(service);
+            permissions.add(writable("rollcall/instances/" + keys));
+            permissions.add(writable("rollcall/endpoints/" + keys));
+        }
+        return role(SYNC + cluster, permissions);
+    }
+
+    /** Returns the labels and prefixes that a role of {@link #ofSync} has, sorted. */
+    public static List<String> servicesOf(Role sync) {
+        String directory = "rollcall/instances/";
+        return sync.getKeyPermissionList().stream()
+                .map(permission -> permission.getKey().toStringUtf8())
+                .filter(key -> key.startsWith(directory))
+                .map(key -> key.substring(directory.length()))
+                .map(keys -> keys.endsWith("/") ? keys.substring(0, keys.length() - 1) : keys + "*")
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static Permission writableKey(String key) {
+        return Permission.newBuilder()
+                .setPermType(Permission.Type.READWRITE)
+                .setKey(ByteString.copyFromUtf8(key))
+                .build();
+    }
 
     /** Returns the role of the voters, which has the name of their user. */
     public static Role ofVoters() {
@@ -36,11 +115,7 @@ public final class Roles {
             return role(SERVICE + service, permissions);
         }
         // It confirms a mass loss.
-        ByteString own = ByteString.copyFromUtf8("rollcall/instances/" + Labels.of(service));
-        permissions.add(Permission.newBuilder()
-                .setPermType(Permission.Type.READWRITE)
-                .setKey(own)
-                .build());
+        permissions.add(writableKey("rollcall/instances/" + Labels.of(service)));
         return role(SERVICE + Labels.of(service), permissions);
     }
 
@@ -73,7 +148,7 @@ public final class Roles {
 
     /** Returns the role for the link of another site, which has the name of its user. */
     public static Role ofSite(String site) {
-        return role("site-" + site, List.of(prefix(Permission.Type.READ, "rollcall/instances/")));
+        return role(SITE + site, List.of(prefix(Permission.Type.READ, "rollcall/instances/")));
     }
 
     /** Returns the role that may register every service. */
@@ -89,7 +164,7 @@ public final class Roles {
 
     /** Returns the role that may only look up. */
     public static Role ofReaders() {
-        return role("rollcall-reader", List.of(readsAll()));
+        return role(READER, List.of(readsAll()));
     }
 
     public static Permission readsAll() {
@@ -102,7 +177,7 @@ public final class Roles {
 
     /** Returns the role for the keys that a framework reads, or also writes. */
     public static Role ofKeys(String prefix, boolean writes) {
-        return role((writes ? "keys:" : "read-keys:") + prefix, List.of(writes ? writable(prefix) : readable(prefix)));
+        return role((writes ? KEYS : READ_KEYS) + prefix, List.of(writes ? writable(prefix) : readable(prefix)));
     }
 
     public static Permission writable(String prefix) {

@@ -31,7 +31,7 @@ public record InstanceChange(
     /** Takes the place of the service in events of the whole site. Only a permission for all services covers this name. */
     public static final String SITES = "_sites";
 
-    private static final int MAX_TEXT_LENGTH = 256;
+    static final int MAX_TEXT_LENGTH = 256;
 
     public InstanceChange {
         reason = shortened(reason);

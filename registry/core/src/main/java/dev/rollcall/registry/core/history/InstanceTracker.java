@@ -189,6 +189,20 @@ final class InstanceTracker {
     /** Applies a change; returns null if nothing of interest has changed. */
     @Nullable
     Observed apply(Change change) {
+        return withGivenReason(derive(change), change.pair());
+    }
+
+    private static @Nullable Observed withGivenReason(@Nullable Observed found, Pair pair) {
+        return found == null || found.change() == null
+                ? found
+                : new Observed(
+                        ServiceEvents.withGivenReason(found.change(), pair),
+                        found.lease(),
+                        found.instances(),
+                        found.reread());
+    }
+
+    private @Nullable Observed derive(Change change) {
         Pair pair = change.pair();
         InstanceChange ofService = services.apply(change);
         if (ofService != null) {
@@ -242,7 +256,7 @@ final class InstanceTracker {
         InstanceChange event = old == null || before == null
                 ? now.state()
                 : compare(before, now, DefinitionChange.describe(old, current));
-        return event == null ? null : observed(event, 0);
+        return event == null ? null : withGivenReason(observed(event, 0), later.orElseThrow());
     }
 
     private Observed observed(InstanceChange change, long lease) {

@@ -3,13 +3,16 @@ package dev.rollcall.registry.core.history;
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.core.store.KeyValue.Change;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
+import dev.rollcall.registry.model.AppliedMark;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InstanceUsers;
+import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Status;
+import dev.rollcall.registry.model.StoredRules;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.util.HashSet;
@@ -41,6 +44,9 @@ final class ServiceEvents {
         if (ruled != null) {
             return ended.remove(ruled) && change.deleted() ? null : rules(ruled, change);
         }
+        if (key.startsWith(AppliedMark.PREFIX)) {
+            return applied(pair);
+        }
         String service = key.substring(key.lastIndexOf('/') + 1);
         if (!DnsLabel.isLegal(service)) {
             return site(change);
@@ -56,11 +62,36 @@ final class ServiceEvents {
         return null;
     }
 
-    private InstanceChange rules(String service, Change change) {
+    private static @Nullable InstanceChange applied(Pair pair) {
+        AppliedMark mark = AppliedMark.decode(pair.key(), pair.value());
+        if (mark == null) {
+            return null;
+        }
+        String what = mark.setting().title() + (mark.setting().value() == null ? " is removed" : " is applied");
+        return event(pair, InstanceChange.SITES, "", EventType.SITE, what, mark.user());
+    }
+
+    /** Adds the reason that an operator has given for the change of a stored value. */
+    static InstanceChange withGivenReason(InstanceChange event, Pair pair) {
+        if (pair.value().contains(AppliedMark.REASON)
+                && fields(new Change(pair, false)).getValue(AppliedMark.REASON) instanceof String given
+                && !given.isEmpty()) {
+            String why = PlainText.escape(InstanceChange.shortened(given));
+            String what = JsonReader.shortened(event.reason());
+            boolean fits = event.reason().length() + why.length() < InstanceChange.MAX_TEXT_LENGTH - 1;
+            return event.with(event.type(), what.isEmpty() ? why : (fits ? event.reason() : what + "..") + ": " + why);
+        }
+        return event;
+    }
+
+    private @Nullable InstanceChange rules(String service, Change change) {
         Pair pair = change.pair();
         ServiceRules rules = change.deleted() ? ServiceRules.NONE : ServiceRules.decode(pair.value());
         boolean isDefault = service.equals(InstanceChange.SITES);
         Object changed = fields(change).getValue("changed");
+        if (StoredRules.OWNER_CHANGED.equals(changed)) {
+            return null;
+        }
         EventType type = isDefault || EventType.FAILOVER.text().equals(changed)
                 ? EventType.FAILOVER
                 : EventType.PROTECT.text().equals(changed) ? EventType.PROTECT : EventType.SPLIT;

@@ -42,9 +42,10 @@ import org.jspecify.annotations.Nullable;
  * @param nodeAddress empty if it is that of the service
  * @param user who has registered it; empty without authentication
  * @param nodeState a copy from the {@link dev.rollcall.registry.core.agents.ExternalNode}
+ * @param owner see {@link dev.rollcall.registry.model.Setting#owner}
  */
 public record ExternalService(
-        ServiceDefinition definition, String node, String nodeAddress, String user, NodeState nodeState) {
+        ServiceDefinition definition, String node, String nodeAddress, String user, NodeState nodeState, String owner) {
     public static final String PREFIX = "rollcall/external/";
 
     /** The node of services that were registered without one. */
@@ -87,6 +88,16 @@ public record ExternalService(
             throw new InvalidServiceException("an external service has at most " + MAX_CHECKS + " checks");
         }
         definition.checks().forEach(ExternalService::requireAllowed);
+    }
+
+    /** Creates a service without an owner. */
+    public ExternalService(
+            ServiceDefinition definition, String node, String nodeAddress, String user, NodeState nodeState) {
+        this(definition, node, nodeAddress, user, nodeState, "");
+    }
+
+    public ExternalService ownedBy(String name) {
+        return new ExternalService(definition, node, nodeAddress, user, nodeState, name);
     }
 
     /** Creates a service on a node without metadata and checks. */
@@ -170,13 +181,13 @@ public record ExternalService(
 
     /** @throws InvalidServiceException if the definition is too large */
     public String encode() {
-        return requireSize(DefinitionJson.encode(definition)
+        JsonObject json = DefinitionJson.encode(definition)
                 .put("addressInherited", definition.attributes().addressInherited())
                 .put("node", node)
                 .put("nodeAddress", nodeAddress)
                 .put("user", user)
-                .put("nodeState", nodeState.encode())
-                .encode());
+                .put("nodeState", nodeState.encode());
+        return requireSize((owner.isEmpty() ? json : json.put("owner", owner)).encode());
     }
 
     private static String requireSize(String value) {
@@ -200,7 +211,8 @@ public record ExternalService(
                 json.text("node"),
                 json.text("nodeAddress"),
                 json.text("user"),
-                NodeState.decode(json.text("nodeState")));
+                NodeState.decode(json.text("nodeState")),
+                json.text("owner"));
         if (!pair.key().equals(decoded.key())) {
             throw new InvalidServiceException("it does not match its key");
         }

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.agent.discovery.definition.YamlNode;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.YamlNode;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;

@@ -5,8 +5,10 @@ import dev.rollcall.agent.store.etcd.serving.Access;
 import dev.rollcall.agent.store.etcd.serving.SharedComponents;
 import dev.rollcall.agent.transport.call.CallContext;
 import dev.rollcall.agent.transport.call.Requests;
+import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.storage.api.AccessToken;
 import dev.rollcall.storage.api.EtcdError;
+import dev.rollcall.storage.api.GrantListResponse;
 import dev.rollcall.storage.api.IdentifyRequest;
 import dev.rollcall.storage.api.IdentifyResponse;
 import dev.rollcall.storage.api.TokenCreateRequest;
@@ -14,6 +16,7 @@ import dev.rollcall.storage.api.TokenCreateResponse;
 import dev.rollcall.storage.api.TokenListRequest;
 import dev.rollcall.storage.api.TokenListResponse;
 import dev.rollcall.storage.api.TokenRevokeRequest;
+import dev.rollcall.storage.api.UserNames;
 import dev.rollcall.storage.apply.CommandKind;
 import dev.rollcall.storage.auth.AuthState;
 import dev.rollcall.storage.auth.Principal;
@@ -21,11 +24,17 @@ import dev.rollcall.storage.member.MemberRow;
 import dev.rollcall.storage.mvcc.KeyInterval;
 import io.vertx.core.Future;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /** The Access service, which etcd does not have: the identity of a caller, and long-lived tokens. */
 public final class AccessService {
     private static final KeyInterval INSTANCES = KeyInterval.of(
             ByteString.copyFromUtf8("rollcall/instances/"), ByteString.copyFromUtf8("rollcall/instances0"));
+
+    private static final KeyInterval REGISTRY =
+            KeyInterval.of(ByteString.copyFromUtf8("rollcall/"), ByteString.copyFromUtf8("rollcall0"));
 
     private final SharedComponents shared;
     private final AuthService auth;
@@ -58,6 +67,37 @@ public final class AccessService {
                     .setExpiresMs(access.expiresMs(context));
         }
         return Future.succeededFuture(shared.response(identity.build()));
+    }
+
+    /** Shows neither the operators nor the roles that other tools manage. */
+    public Future<byte[]> listGrants(CallContext context) {
+        return shared.awaitReadIndex(context).map(current -> {
+            AuthState state = access.state();
+            state.checkUser(access.principal(context));
+            state.checkRead(access.principal(context), REGISTRY);
+            Map<String, List<String>> invited = new HashMap<>();
+            state.trust()
+                    .enrollments()
+                    .values()
+                    .forEach(key -> key.getUsersList().forEach(user -> invited.put(user, key.getInvitedRolesList())));
+            GrantListResponse.Builder list = GrantListResponse.newBuilder();
+            state.users().forEach((name, user) -> {
+                List<String> roles =
+                        user.getRolesList().stream().filter(Roles::isGrant).toList();
+                if (!roles.isEmpty() || name.startsWith(UserNames.HOST)) {
+                    list.addGranteesBuilder()
+                            .setUser(name)
+                            .addAllRoles(roles)
+                            .addAllInvitedRoles(invited.getOrDefault(name, List.of()));
+                }
+            });
+            state.roles().forEach((name, role) -> {
+                if (name.startsWith(Roles.SYNC)) {
+                    list.addSyncs(role);
+                }
+            });
+            return shared.response(list.build());
+        });
     }
 
     public Future<byte[]> createToken(byte[] request, CallContext context) {

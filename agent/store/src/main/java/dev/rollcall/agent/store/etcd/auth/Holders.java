@@ -89,6 +89,7 @@ final class Holders {
                 .addAllPrefixes(command.getUsersList().stream()
                         .map(each -> Roles.agentKeys(each.getName().toStringUtf8()))
                         .toList())
+                .addAllInvitedRoles(invitation.getRolesList())
                 .setEphemeral(invitation.getEphemeral())
                 .setInvitation(invitation.getId())
                 .setHolding(holding);

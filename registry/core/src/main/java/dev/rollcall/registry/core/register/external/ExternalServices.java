@@ -283,7 +283,16 @@ public final class ExternalServices {
      * @param user for the history; empty without authentication
      */
     public Future<Void> deregister(String service, String id, String user, StoreWriter writer) {
+        return deregister(service, id, user, any -> true, writer);
+    }
+
+    /** @param isDue gets the current definition, or null, and decides whether anything is deleted; may run more than once */
+    public Future<Void> deregister(
+            String service, String id, String user, Predicate<@Nullable ExternalService> isDue, StoreWriter writer) {
         return update(service, id, stored -> {
+            if (!isDue.test(decodeOrNull(stored.definition()))) {
+                return Future.succeededFuture();
+            }
             if (stored.definition() == null) {
                 requireExternal(stored.instance());
                 if (stored.instance() == null) {

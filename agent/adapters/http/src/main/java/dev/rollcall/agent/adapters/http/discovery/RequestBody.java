@@ -1,10 +1,10 @@
 package dev.rollcall.agent.adapters.http.discovery;
 
-import dev.rollcall.agent.discovery.definition.YamlNode;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.GoDuration;
+import dev.rollcall.registry.platform.settings.YamlNode;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;

@@ -87,7 +87,7 @@ public record SiteRoutes(Lookup table, Sites linked, Catalog catalog, KeyValue s
         JsonObject link = JsonObject.of("name", site)
                 .mergeIn(reports.getOrDefault(SiteLink.REPORTS + site, new JsonObject()))
                 .mergeIn(state.encode());
-        List.of("definition", "copied", "sinceMs").forEach(link::remove);
+        List.of("definition", "copied", "sinceMs", "forced").forEach(link::remove);
         if (!readsAll) {
             List.of("services", "incomplete", "slowed", "problem").forEach(link::remove);
         }

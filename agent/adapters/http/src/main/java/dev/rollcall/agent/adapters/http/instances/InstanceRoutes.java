@@ -6,6 +6,7 @@ import static dev.rollcall.agent.transport.http.Parameters.NONE;
 import dev.rollcall.agent.adapters.http.discovery.ApiRoutes;
 import dev.rollcall.agent.adapters.http.discovery.DiscoveryRoutes;
 import dev.rollcall.agent.adapters.http.discovery.RequestBody;
+import dev.rollcall.agent.discovery.access.CallerReport;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.discovery.access.Permit;
 import dev.rollcall.agent.discovery.definition.ServiceConfig;
@@ -55,10 +56,12 @@ import org.jspecify.annotations.Nullable;
  * the rules of a service and {@code /v1/external}. */
 public final class InstanceRoutes {
     private static final int MAX_DEFINITION_BYTES = 512 << 10;
+    private static final int MAX_ASKED_SERVICES = 50;
     private static final String INSTANCE = "/v1/services/:name/instances/:id";
     private static final String CHECK = INSTANCE + "/checks/:check";
     private static final String OVERRIDE = INSTANCE + "/override";
     private static final String EXTERNAL = "/v1/external";
+    private static final String SETTINGS = "/v1/settings";
     private static final String SPLIT = "/v1/services/:name/split";
     private static final String PROTECT = "/v1/services/:name/protect";
     private static final List<String> OVERRIDE_FIELDS = List.of("drain", "weight", "tags", "reason", "until", "for");
@@ -109,6 +112,28 @@ public final class InstanceRoutes {
         api.refuseOthers(EXTERNAL, "GET, HEAD, POST");
         api.change(HttpMethod.DELETE, EXTERNAL + "/:name/:id", NONE, json(this::deregister));
         api.refuseOthers(EXTERNAL + "/:name/:id", "DELETE");
+        SettingHandlers settings = new SettingHandlers(rules, external);
+        api.changeWithBody(
+                HttpMethod.POST,
+                SETTINGS,
+                NONE,
+                withBody(definitions, SettingHandlers.CHANGE_FIELDS, settings::change));
+        api.refuseOthers(SETTINGS, "POST");
+        String ofExternal = SETTINGS + "/external";
+        api.change(HttpMethod.GET, ofExternal, NONE, new ExternalList(external.services(), gate)::sendSettings);
+        api.changeWithBody(
+                HttpMethod.POST, ofExternal, NONE, withBody(SettingHandlers.COMPLETE_FIELDS, settings::complete));
+        api.refuseOthers(ofExternal, "GET, POST");
+        api.readOnly("/v1/caller", NONE.andRepeatable(List.of("service")), json(this::caller));
+    }
+
+    private Future<JsonObject> caller(RoutingContext context) {
+        List<String> services = context.queryParam("service");
+        if (services.size() > MAX_ASKED_SERVICES) {
+            throw RequestBody.invalid("a request names at most " + MAX_ASKED_SERVICES + " services");
+        }
+        return CallerReport.of(
+                gate, ApiRequest.of(context), services.stream().map(Labels::of).toList());
     }
 
     private static void mountRule(
@@ -130,7 +155,14 @@ public final class InstanceRoutes {
     /** The body counts towards the limit of all bodies until its request has ended. */
     private Handler<RoutingContext> withBody(
             List<String> fields, BiFunction<RoutingContext, RequestBody, Future<JsonObject>> handler) {
-        return json(context -> bodies.read(
+        return withBody(bodies, fields, handler);
+    }
+
+    private static Handler<RoutingContext> withBody(
+            BodyReader reader,
+            List<String> fields,
+            BiFunction<RoutingContext, RequestBody, Future<JsonObject>> handler) {
+        return json(context -> reader.read(
                 context,
                 body -> Future.succeededFuture(Buffer.buffer(body))
                         .compose(json -> handler.apply(context, RequestBody.parse(json, fields)))));

@@ -31,10 +31,8 @@ record RuleHandlers(Rules rules) {
     static final List<String> PROTECT_FIELDS =
             List.of("below", "service", "healthy", "critical", "portOpen", "kept", "rulesProblem");
 
-    private static final List<String> OF_FAILOVER = List.of("to", "below", "returnAfterSeconds", "tags");
-
     static final List<String> FAILOVER_FIELDS = Stream.concat(
-                    OF_FAILOVER.stream(),
+                    Failover.FIELDS.stream(),
                     Stream.of("force", "service", "failover", "default", "localEndpoints", "failedOverTo"))
             .toList();
 
@@ -106,7 +104,7 @@ record RuleHandlers(Rules rules) {
     }
 
     Future<JsonObject> setFailover(RoutingContext context, RequestBody body) {
-        if (body.has("failover") && OF_FAILOVER.stream().anyMatch(body::has)) {
+        if (body.has("failover") && Failover.FIELDS.stream().anyMatch(body::has)) {
             throw RequestBody.invalid("the rule is given twice: send its fields either in failover or beside it");
         }
         Failover rule = body.has("failover") ? decodeFailover(body) : Failover.decode(body);
@@ -128,7 +126,7 @@ record RuleHandlers(Rules rules) {
     }
 
     private static Failover decodeFailover(RequestBody body) {
-        return Failover.decode(new RequestBody(body.object("failover"), OF_FAILOVER));
+        return Failover.decode(new RequestBody(body.object("failover"), Failover.FIELDS));
     }
 
     Future<JsonObject> endFailover(RoutingContext context) {
@@ -154,9 +152,7 @@ record RuleHandlers(Rules rules) {
     private Future<ServiceView> current(RoutingContext context, RequestBody body) {
         requireService(context, body);
         String service = serviceOf(context);
-        Permit permit = permit(context);
-        return (service.equals(Rules.DEFAULT) ? permit.requireAll() : permit.require(List.of(service)))
-                .compose(owner -> rules.read(service));
+        return Rules.require(permit(context), service).compose(owner -> rules.read(service));
     }
 
     private static void requireService(RoutingContext context, RequestBody body) {

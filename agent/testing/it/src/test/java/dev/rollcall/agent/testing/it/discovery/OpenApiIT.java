@@ -48,7 +48,8 @@ class OpenApiIT {
                     + "|\\S+ /v1/(catalog|health|kv|session|status|agent/(check|health|service|join|force-leave))/.*"
                     + "|\\S+ /v1/(txn|agent/(checks|host|maintenance|members|metrics|monitor|self|services))");
     /** Each includes the earlier ones. */
-    private static final List<String> PERMISSIONS = List.of("none", "list", "read", "write", "agent", "root");
+    private static final List<String> PERMISSIONS =
+            List.of("none", "list", "read", "write", "settings", "agent", "root");
 
     private static final String DNS_QUERY = "AAABAAABAAAAAAAAA3dlYgdzZXJ2aWNlCHJvbGxjYWxsAAABAAE";
     private static final String INSTANCE = "/v1/services/web/instances/ext";
@@ -61,6 +62,10 @@ class OpenApiIT {
             PUT /v1/services/web/instances/Own_1/checks/c
             PUT /v1/services/web/instances/Own_1/checks/c {'status':'warning','output':'slow'}
             GET /v1/external?service=web
+            GET /v1/settings/external
+            POST /v1/settings/external {'instances':[{'service':'web','address':'127.0.0.1','port':80}]}
+            POST /v1/settings {'changes':[{'kind':'protect','name':'web','to':{'below':5},'owner':'o'}],'reason':'r','dryRun':true}
+            GET /v1/caller?service=web
             GET /v1/services?rules=true
             POST /v1/services/web/instances/ext/override?wait=true {'drain':true,'weight':7,'tags':['u'],'reason':'r','for':'1h'}
             POST /v1/services/web/instances/ext/override {'drain':false,'weight':null}
@@ -318,6 +323,7 @@ class OpenApiIT {
                 List.of(
                         "POST /v1/external {'service':'web','id':'" + owned + "','address':'127.0.0.1','port':80}",
                         "PUT /v1/services/web/split {'split':{'misspelt':10}}",
+                        "POST /v1/settings {'changes':[{'kind':'protect','name':'web','from':{'below':1},'to':{'below':2}}]}",
                         "DELETE /v1/external/web/" + owned),
                 413,
                 List.of("POST /v1/agent/drain " + "x".repeat(17_000), "POST /dns-query " + "x".repeat(5_000)));
@@ -368,6 +374,7 @@ class OpenApiIT {
         callers.addUser(Who.LOCAL, voter, "list", "READ", "other/");
         callers.addUser(Who.LOCAL, voter, "read", "READ", "rollcall/instances/web/");
         callers.addUser(Who.LOCAL, voter, "write", "READWRITE", "rollcall/instances/web/");
+        callers.addUser(Who.LOCAL, voter, "settings", "READ", "rollcall/");
         callers.addUser(Who.LOCAL, voter, "agent", "READWRITE", "rollcall/");
         callers.addUser(Who.LOCAL, voter, "root", "READ");
         callers.etcd(Who.LOCAL, voter, "auth/enable", "{}");
@@ -385,6 +392,9 @@ class OpenApiIT {
                 }
                 if (rank > 1) {
                     expect(403, users.get(rank - 1), port, request);
+                }
+                if (rank > PERMISSIONS.indexOf("settings")) {
+                    expect(403, users.get(PERMISSIONS.indexOf("write")), port, request);
                 }
                 expect(200, users.get(rank), port, request);
             }

@@ -1,10 +1,9 @@
-package dev.rollcall.agent.discovery.definition;
+package dev.rollcall.registry.platform.settings;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import dev.rollcall.registry.platform.settings.ConfigException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -55,7 +54,9 @@ public sealed interface YamlNode {
         if (this instanceof Mapping mapping) {
             return mapping;
         }
-        throw new ConfigException(place() + ": " + what + " must be a mapping of keys to values");
+        boolean pasted = this instanceof Scalar scalar && scalar.text().contains(":\u00a0");
+        throw new ConfigException(place() + ": " + what + " must be a mapping of keys to values"
+                + (pasted ? "; it has a no-break space: replace it with a space" : ""));
     }
 
     /** A string, number, boolean or null, as written. */
@@ -99,12 +100,24 @@ public sealed interface YamlNode {
      * @throws ConfigException if the text is not valid; the message begins with the position
      */
     static @Nullable YamlNode parse(String text) throws ConfigException {
-        return new Reader(false).parse(text);
+        return one(new Reader(false, Reader.MAX_VALUES).parse(text));
+    }
+
+    /** Parses all documents of a file that a command reads. Unlike an agent, it has the memory for a large one. */
+    static List<YamlNode> parseAll(String text) throws ConfigException {
+        return new Reader(false, Reader.MAX_COMMAND_VALUES).parse(text);
+    }
+
+    private static @Nullable YamlNode one(List<YamlNode> documents) throws ConfigException {
+        if (documents.size() > 1) {
+            throw new ConfigException(documents.get(1).place() + ": more than one YAML document");
+        }
+        return documents.isEmpty() ? null : documents.get(0);
     }
 
     /** Parses the body of a request, within limits that an event loop can afford. */
     static Mapping parseBody(String text) throws ConfigException {
-        YamlNode root = new Reader(true).parse(text);
+        YamlNode root = one(new Reader(true, Reader.MAX_BODY_VALUES).parse(text));
         if (root == null) {
             throw new ConfigException("the body is empty: send at least {\"port\":8080}");
         }
@@ -133,6 +146,7 @@ public sealed interface YamlNode {
         /** Bounds the memory, which nested aliases would multiply. */
         private static final int MAX_VALUES = 200_000;
 
+        private static final int MAX_COMMAND_VALUES = 4_000_000;
         private static final int MAX_BODY_VALUES = 8_000;
 
         /** SnakeYAML takes up to 200 times the size of a text. */
@@ -145,17 +159,19 @@ public sealed interface YamlNode {
         private static final char NO_BREAK_SPACE = 0xa0;
 
         private final boolean ofRequest;
+        private final int maxValues;
         private int values;
 
-        private Reader(boolean ofRequest) {
+        private Reader(boolean ofRequest, int maxValues) {
+            this.maxValues = maxValues;
             this.ofRequest = ofRequest;
         }
 
         /** Tries JSON first, because YAML 1.1 refuses or changes some characters of its strings. */
-        private @Nullable YamlNode parse(String text) throws ConfigException {
+        private List<YamlNode> parse(String text) throws ConfigException {
             try (JsonParser parser = JSON.createParser(text)) {
                 YamlNode root = parser.nextToken() == JsonToken.START_OBJECT ? json(parser, 0) : null;
-                return root != null && parser.nextToken() == null ? root : yaml(text);
+                return root != null && parser.nextToken() == null ? List.of(root) : yaml(text);
             } catch (IOException notJson) {
                 return yaml(text);
             }
@@ -183,17 +199,17 @@ public sealed interface YamlNode {
             return new Mapping(entries, place);
         }
 
-        private @Nullable YamlNode yaml(String text) throws ConfigException {
+        private List<YamlNode> yaml(String text) throws ConfigException {
             if (ofRequest && text.length() > MAX_BODY_YAML_KIB << 10) {
                 throw new ConfigException("a body above " + MAX_BODY_YAML_KIB + " KiB has to be a valid JSON object");
             }
             try {
-                return new Reader(ofRequest).document(text);
+                return new Reader(ofRequest, maxValues).documents(text);
             } catch (ConfigException e) {
                 if (!text.stripLeading().startsWith("{")) {
                     throw e;
                 }
-                return new Reader(ofRequest).document(fromJson(text));
+                return new Reader(ofRequest, maxValues).documents(fromJson(text));
             }
         }
 
@@ -206,19 +222,16 @@ public sealed interface YamlNode {
             });
         }
 
-        private @Nullable YamlNode document(String text) throws ConfigException {
+        private List<YamlNode> documents(String text) throws ConfigException {
             LoaderOptions options = new LoaderOptions();
-            options.setMaxAliasesForCollections(MAX_VALUES);
-            YamlNode root = null;
+            options.setMaxAliasesForCollections(maxValues);
+            options.setCodePointLimit(Integer.MAX_VALUE);
+            List<YamlNode> roots = new ArrayList<>();
             try {
                 for (Node document : new Yaml(options).composeAll(new StringReader(text))) {
-                    if (document.getTag().equals(Tag.NULL)) {
-                        continue;
+                    if (!document.getTag().equals(Tag.NULL)) {
+                        roots.add(read(document, 0));
                     }
-                    if (root != null) {
-                        throw wrong(document, "more than one YAML document");
-                    }
-                    root = read(document, 0);
                 }
             } catch (MarkedYAMLException e) {
                 String context =
@@ -235,17 +248,16 @@ public sealed interface YamlNode {
             } catch (YAMLException e) {
                 throw new ConfigException("not YAML: " + e.getMessage());
             }
-            return root;
+            return roots;
         }
 
         private void count(String place, int depth) throws ConfigException {
             if (depth > MAX_DEPTH) {
                 throw new ConfigException(place + ": nested too deeply");
             }
-            int max = ofRequest ? MAX_BODY_VALUES : MAX_VALUES;
-            if (++values > max) {
+            if (++values > maxValues) {
                 throw new ConfigException(
-                        place + ": too many values: at most " + max + ", with those that aliases repeat");
+                        place + ": too many values: at most " + maxValues + ", with those that aliases repeat");
             }
         }
 
