@@ -16,6 +16,7 @@ import dev.rollcall.registry.platform.settings.Values;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -58,6 +59,9 @@ public final class Commands implements CommandEntry {
             AdoptCommand.class,
             PublishCommand.class,
             SiteCommand.class,
+            DumpCommand.class,
+            DiffCommand.class,
+            ApplyCommand.class,
             RunCommand.class,
             TemplateCommand.class,
             XdsCommand.class,
@@ -163,6 +167,11 @@ public final class Commands implements CommandEntry {
                     ? fail(errors, 1, first + " is not installed: " + OPTIONAL.get(first))
                     : fail(errors, USAGE, "unknown command '" + first + "'" + advice(commands, first));
         }
+        List<String> words = new ArrayList<>(args);
+        int helpAll = args.stream().takeWhile(arg -> !arg.equals("--")).toList().indexOf(CommandHelp.HELP_ALL);
+        if (helpAll >= 0) {
+            words.set(helpAll, "--help");
+        }
         int exit = commands.setOut(lines)
                 .setErr(errors)
                 .registerConverter(Duration.class, Commands::duration)
@@ -176,6 +185,9 @@ public final class Commands implements CommandEntry {
                     CredentialOptions.refuseUnused(parsed);
                     warnOfLists(parsed, errors);
                     commands.setInterpolateVariables(true);
+                    parsed.asCommandLineList().stream()
+                            .filter(command -> helpAll < 0 && command.isUsageHelpRequested())
+                            .forEach(command -> RemoteCommand.foldOptions(command.getCommandSpec()));
                     return new CommandLine.RunLast().execute(parsed);
                 })
                 .setUsageHelpAutoWidth(true)
@@ -187,7 +199,7 @@ public final class Commands implements CommandEntry {
                     return fail(errors, USAGE, explain(wrong));
                 })
                 .setExecutionExceptionHandler((failure, command, result) -> fail(errors, 1, describe(failure)))
-                .execute(args.toArray(String[]::new));
+                .execute(words.toArray(String[]::new));
         return written(exit, lines, errors);
     }
 

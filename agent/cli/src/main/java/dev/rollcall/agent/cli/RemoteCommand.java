@@ -7,17 +7,21 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
+import dev.rollcall.registry.platform.process.CommandHelp;
 import dev.rollcall.storage.api.DescribeRequest;
 import dev.rollcall.storage.api.DescribeResponse;
 import dev.rollcall.storage.api.EtcdError;
 import dev.rollcall.storage.api.HolderKind;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
+import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 /** Base class of commands that connect to an agent: endpoints, credentials and output format. */
@@ -41,7 +45,7 @@ public abstract class RemoteCommand extends BaseCommand {
             description = "output format: table or json (default: ${DEFAULT-VALUE})")
     private Format format = Format.table;
 
-    @Option(names = "--json", description = "the same as -w json")
+    @Option(names = "--json", description = "prints JSON")
     private boolean json;
 
     @Mixin
@@ -56,6 +60,21 @@ public abstract class RemoteCommand extends BaseCommand {
 
     private @Nullable SavedIdentity identity;
     private boolean searched;
+
+    /** Replaces the options that all these commands share with one line of the help. */
+    static void foldOptions(CommandSpec command) {
+        List<Class<?>> shared = List.of(RemoteCommand.class, TlsOptions.class, CredentialOptions.class);
+        List<OptionSpec> folded = command.options().stream()
+                .filter(option -> option.userObject() instanceof Field field
+                        && shared.contains(field.getDeclaringClass())
+                        && !option.longestName().equals("--json"))
+                .toList();
+        if (!folded.isEmpty()) {
+            folded.forEach(command::remove);
+            command.usageMessage()
+                    .footerHeading("%n" + CommandHelp.HELP_ALL + " adds the options for endpoints, TLS and users.%n");
+        }
+    }
 
     SavedIdentity.Scope scope() {
         return SavedIdentity.Scope.ANY;

@@ -264,7 +264,7 @@ class InstanceCommandsTest {
     @ParameterizedTest
     @CsvSource({"CACERT", "CERT", "KEY"})
     void helpNamesBothVariablesOfACertificate(String name) {
-        String help = run(0, "instances --help");
+        String help = run(0, "instances --help-all");
         assertTrue(help.contains("$ROLLCALL_" + name) && help.contains("$ETCDCTL_" + name), help);
     }
 

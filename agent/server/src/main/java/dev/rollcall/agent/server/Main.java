@@ -34,7 +34,7 @@ public final class Main {
     /** Clients could otherwise make a server repeat the expensive part of the handshake on one connection of TLS 1.2. */
     private static final String NO_RENEGOTIATION = "jdk.tls.rejectClientInitiatedRenegotiation";
 
-    private static final List<String> HELP = List.of("-h", "-help", "--help");
+    private static final List<String> HELP = List.of("-h", "-help", "--help", CommandHelp.HELP_ALL);
 
     private final Map<String, String> environment;
     private final PrintStream out;
@@ -93,7 +93,7 @@ public final class Main {
             return agent(args.subList(1, args.size()));
         }
         if (HELP.contains(first) && args.size() == 1) {
-            return help();
+            return first.equals(CommandHelp.HELP_ALL) ? help(List.of("--all")) : help();
         }
         if (first.startsWith("-")) {
             return agent(args);
@@ -101,7 +101,7 @@ public final class Main {
         if (first.equals("help")) {
             return help(args.subList(1, args.size()));
         }
-        if (first.equals("version") && !args.contains("--help")) {
+        if (first.equals("version") && args.stream().noneMatch(HELP::contains)) {
             return version();
         }
         boolean onlyPrints = List.of("completion", "man").contains(first)
@@ -123,7 +123,7 @@ public final class Main {
     private int agent(List<String> args) {
         for (String arg : args) {
             if (HELP.contains(arg)) {
-                return agentHelp();
+                return agentHelp(args.contains(CommandHelp.HELP_ALL));
             }
             if (arg.equals("-version") || arg.equals("--version")) {
                 return version();
@@ -156,7 +156,7 @@ public final class Main {
         }
         CommandEntry runner = ServiceLoader.load(CommandEntry.class).findFirst().orElse(null);
         if (runner == null && args.get(0).equals("help")) {
-            return agentHelp();
+            return agentHelp(false);
         }
         if (runner == null) {
             err.println("rollcall: this copy runs agents only: rollcall-cli.jar is not in its lib directory");
@@ -206,8 +206,8 @@ public final class Main {
         return run(args);
     }
 
-    private int agentHelp() {
-        out.print(FlagHelp.text());
+    private int agentHelp(boolean all) {
+        out.print(FlagHelp.text(all));
         return 0;
     }
 }

@@ -33,15 +33,37 @@ class HelpTest {
         List<String> lines = run("--help").lines().toList();
         assertTrue(lines.size() < 24, lines.size() + " lines leave none for the prompt");
         lines.forEach(line -> assertTrue(line.length() <= 80, line));
-        Set<String> listed = lines.stream()
-                .filter(line -> line.matches("  [A-Z].*"))
-                .flatMap(line -> Stream.of(line.substring(22).split(", ", -1)))
-                .collect(Collectors.toSet());
+        List<String> daily = lines.stream()
+                .filter(line -> line.startsWith("  "))
+                .map(line -> line.strip().split(" ", 2)[0])
+                .toList();
+        assertEquals(10, daily.size());
+        String more = String.join(" ", lines).replaceAll(".*More: |  .*", "");
+        Set<String> listed =
+                Stream.concat(daily.stream(), Stream.of(more.split(", ", -1))).collect(Collectors.toSet());
         assertEquals(commands(), listed);
-        assertTrue(
-                listed.containsAll(List.of("history", "agent", "archive", "bench", "demo", "kubernetes")),
-                listed::toString);
-        assertTrue(lines.contains("  Other               bench, demo"), "a command lacks a group in Overview");
+        assertTrue(listed.containsAll(List.of("archive", "bench", "demo", "kubernetes")), listed::toString);
+    }
+
+    @Test
+    void helpFoldsOptionsOfConnectionsAndOfEtcd() {
+        for (String command : List.of("drain", "kv get", "auth grant-rules", "apply")) {
+            String brief = run((command + " --help").split(" ", -1));
+            String all = run((command + " --help-all").split(" ", -1));
+            for (String option : List.of("--cacert", "--password", "--insecure-transport")) {
+                assertFalse(brief.contains(option), brief);
+                assertTrue(all.contains(option), all);
+            }
+            assertTrue(brief.contains("--json") && brief.contains("--help-all"), brief);
+        }
+        assertTrue(run("drain", "--help").contains("--undo"));
+        String agent = run("agent", "--help");
+        assertTrue(agent.contains("--service-port") && agent.contains("--help-all"), agent);
+        assertFalse(agent.contains("--heartbeat-interval"), agent);
+        assertEquals(run("help", "--all"), run("--help-all"));
+        for (String command : commands()) {
+            assertTrue(run(command, "--help-all").contains("Usage: rollcall "), command);
+        }
     }
 
     @Test
@@ -59,7 +81,8 @@ class HelpTest {
     void flagsAreInHelpManPageAndCompletionOfAgent(@TempDir Path directory) throws Exception {
         run("man", directory.toString());
         String page = Files.readString(directory.resolve("rollcall-agent.1")).replace("\\-", "-");
-        for (String text : List.of(run("agent", "--help"), page, run("completion", "bash"), run("completion", "zsh"))) {
+        for (String text :
+                List.of(run("agent", "--help-all"), page, run("completion", "bash"), run("completion", "zsh"))) {
             for (Flag flag : Flag.values()) {
                 assertTrue(text.contains("--" + flag.flag()), flag.flag());
             }

@@ -1,51 +1,44 @@
 package dev.rollcall.agent.cli.help;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** The text of {@code rollcall --help}: the installed commands by task, within 24 lines of 80 columns. */
+/** The text of {@code rollcall --help}: the commands of daily work, and the names of the others, within 24 lines of 80 columns. */
 public final class Overview {
-    private record Group(String task, String commands) {}
-
-    private static final List<Group> GROUPS = List.of(
-            new Group("Run", "agent reload handover run template kubernetes"),
-            new Group("Find services", "services instances checks history consumers xds"),
-            new Group("Change services", "register deregister drain set split failover protect"),
-            new Group("Check the cluster", "doctor status members agents support-bundle"),
-            new Group("Change the cluster", "member move-leader snapshot site"),
-            new Group("Secure it", "invite login logout revoke audit certs auth token"),
-            new Group("Use the store", "kv import export adopt publish"),
-            new Group("This program", "help version completion man archive"));
+    private static final int WIDTH = 80;
+    private static final String DAILY = """
+              agent      runs an agent: rollcall agent --service web --service-port 8080
+              services   lists the services
+              instances  lists the instances of a service, or says why it has none
+              history    shows what has happened, when, and by whom
+              drain      takes instances out of traffic; --undo ends that
+              set        overrides the weight or the tags; --undo ends that
+              split      divides the traffic among tags; --undo ends that
+              diff       compares the settings of the cluster with files
+              apply      makes the settings equal to files
+              doctor     checks the cluster, and says what to do
+            """;
 
     private Overview() {}
 
     public static String text(CommandSpec root) {
-        List<String> remaining = new ArrayList<>(
-                CommandTree.subcommands(root).stream().map(CommandSpec::name).toList());
-        StringBuilder commands = new StringBuilder();
-        for (Group group : GROUPS) {
-            List<String> installed = new ArrayList<>(List.of(group.commands().split(" ", -1)));
-            installed.retainAll(remaining);
-            remaining.removeAll(installed);
-            commands.append(line(group.task(), installed));
-        }
+        List<String> daily =
+                DAILY.lines().map(line -> line.strip().split(" ", 2)[0]).toList();
+        String others = CommandTree.subcommands(root).stream()
+                .map(CommandSpec::name)
+                .filter(name -> !daily.contains(name))
+                .sorted()
+                .collect(Collectors.joining(", ", "More: ", ""));
         return """
                 Rollcall: a service-discovery agent with the etcd v3 API.
-
                 Usage: rollcall COMMAND [OPTIONS]
 
-                """ + commands + line("Other", remaining) + """
+                """ + DAILY + "\n" + others.replaceAll("(.{1," + WIDTH + "})( |$)", "$1\n") + """
 
-                Examples:
-                  rollcall agent --init --service web --service-port 8080
-                  rollcall agent --join INVITATION --service orders --service-port 8080
-                  rollcall instances orders
-
-                rollcall help --all      what each command does
                 rollcall COMMAND --help  the options of a command
-                rollcall agent --help    the flags of an agent
+                rollcall help --all      what each command does
                 """;
     }
 
@@ -57,9 +50,5 @@ public final class Overview {
                 .sorted()
                 .forEach(line -> text.append(line).append('\n'));
         return text.toString();
-    }
-
-    private static String line(String task, List<String> commands) {
-        return commands.isEmpty() ? "" : String.format(Locale.ROOT, "  %-20s%s\n", task, String.join(", ", commands));
     }
 }

@@ -4,6 +4,7 @@ import dev.rollcall.agent.server.config.flags.RestoreFlags;
 import dev.rollcall.agent.store.port.StartException;
 import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.client.syntax.PlainText;
+import dev.rollcall.registry.platform.process.CommandHelp;
 import dev.rollcall.registry.platform.settings.Booleans;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
@@ -168,7 +169,7 @@ public final class SnapshotFiles {
     public static int run(List<String> args, PrintStream out, PrintStream err) {
         boolean status = args.get(1).equals("status");
         List<String> words = args.subList(2, args.size());
-        if (words.contains("--help") || words.contains("-h")) {
+        if (words.contains("--help") || words.contains(CommandHelp.HELP_ALL) || words.contains("-h")) {
             out.append(status ? STATUS_HELP : RESTORE_HELP);
             return 0;
         }

@@ -12,6 +12,9 @@ import java.util.regex.Pattern;
  * @param arguments what follows the name in the synopsis
  */
 public record CommandHelp(String name, String arguments, List<String> description, List<Option> options) {
+    /** Asks for the help with the options that {@code --help} leaves out. */
+    public static final String HELP_ALL = "--help-all";
+
     private static final Pattern OPTION = Pattern.compile("  (?:(-\\w), )?(--[a-z-]+)(?: (\\S+))? +(.*)");
 
     /** @param placeholder of the value; empty if the option needs none */

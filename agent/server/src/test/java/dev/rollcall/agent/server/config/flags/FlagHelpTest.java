@@ -23,7 +23,7 @@ class FlagHelpTest {
     @Test
     void helpContainsEveryFlag() {
         for (Flag flag : Flag.values()) {
-            assertTrue(FlagHelp.text().contains("--" + flag.flag() + " "), flag.flag());
+            assertTrue(FlagHelp.text(true).contains("--" + flag.flag() + " "), flag.flag());
             assertNull(EtcdFlags.named(flag.flag()), flag.flag());
         }
     }

@@ -102,7 +102,7 @@ final class JarCommands {
             if (found.contains("command" + command)) {
                 continue;
             }
-            Result own = run(command + " --help");
+            Result own = help(command);
             // The help of the parent is printed for an unknown command.
             if (own.exit() == 0 && own.output().contains("Usage: rollcall" + command)) {
                 found.add("command" + command);
@@ -115,9 +115,14 @@ final class JarCommands {
         }
     }
 
+    private Result help(String command) throws ReflectiveOperationException {
+        Result brief = run(command + " --help");
+        return brief.output().contains("--help-all") ? run(command + " --help-all") : brief;
+    }
+
     /** The flags in the help, and those of etcd that the build recognises. They need not be accepted. */
     Set<String> flagNames() throws ReflectiveOperationException {
-        Set<String> names = new TreeSet<>(matches(OPTION, run("agent --help").output()));
+        Set<String> names = new TreeSet<>(matches(OPTION, help("agent").output()));
         Class<?> table = loader.loadClass("dev.rollcall.agent.server.config.flags.EtcdFlags");
         for (Field field : table.getDeclaredFields()) {
             field.setAccessible(true);
