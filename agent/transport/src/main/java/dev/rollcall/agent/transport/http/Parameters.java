@@ -177,6 +177,10 @@ public record Parameters(List<String> single, List<String> repeatable, List<Stri
                 malformedUrl(context);
                 return;
             }
+            if (context.request().headers().getAll("Host").size() > 1) {
+                Problem.send(context, 400, "the request has more than one Host header");
+                return;
+            }
             wellFormed.handle(context);
         });
     }

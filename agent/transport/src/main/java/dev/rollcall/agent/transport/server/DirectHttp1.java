@@ -124,7 +124,7 @@ final class DirectHttp1 extends ChannelDuplexHandler {
                 && connection.hasHadRequest()
                 && request.method().equals(HttpMethod.GET)
                 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)
-                && request.headers().contains(HttpHeaderNames.HOST);
+                && request.headers().getAll(HttpHeaderNames.HOST).size() == 1;
         Reply reply = offered ? replies.to(request.uri(), new Headers(request.headers()), MAX_BODY_BYTES) : null;
         if (reply == null) {
             return false;

@@ -86,7 +86,8 @@ final class DirectReplies {
         connection.callBegins();
         connection.callEnds();
         limiter.countDirectReply();
-        return reply.with(HttpHeaderNames.CONTENT_LENGTH, Integer.toString(body.length()));
+        return reply.with(HttpHeaderNames.CONTENT_LENGTH, Integer.toString(body.length()))
+                .with(HttpHeaderNames.DATE, HttpDate.now());
     }
 
     /** Returns the body of a reply of {@link #to}. */

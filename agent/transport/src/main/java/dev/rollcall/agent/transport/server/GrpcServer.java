@@ -5,6 +5,7 @@ import dev.rollcall.agent.transport.net.DecodeQueue;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -241,7 +242,10 @@ public final class GrpcServer {
         private Future<HttpServer> listenAt(int index) {
             SocketAddress address = config.addresses().get(index);
             HttpServer server = vertx.createHttpServer(httpConfig());
-            servers.add(server.connectionHandler(connections::openedHttp).requestHandler(http));
+            servers.add(server.connectionHandler(connections::openedHttp).requestHandler(request -> {
+                request.response().putHeader(HttpHeaderNames.DATE, HttpDate.now());
+                http.handle(request);
+            }));
             if (address.isDomainSocket()) {
                 return server.listen(address);
             }

@@ -87,6 +87,7 @@ class DirectLookupsIT {
     /** Paths that are nearly those of a lookup, or of a route that any host name may have. */
     private static final Map<String, Integer> STATUSES = Map.of(
             get("/v1/services/web/"), 200,
+            get("/v1/services/web", "Host: localhost"), 400,
             get("/v1/services/%77eb"), 200,
             get("/v1/services/w%zz"), 400,
             get("/v1/services/web/unknown"), 404,
@@ -124,6 +125,9 @@ class DirectLookupsIT {
                     () -> fresh(clientPort, get("/v1/services/webb")).contains("\"nearest\":\"web\""));
             register("w2");
             assertTrue(lasting.exchange(LIST).contains("w2"));
+            for (String response : List.of(lasting.exchange(LIST), fresh(clientPort, LIST))) {
+                assertTrue(response.matches("(?s).*\r\ndate: \\w{3}, [^\r]+ GMT\r\n.*"), response);
+            }
             compareAll(lasting);
             assertNotEquals(timeless(lasting.exchange(RESOLVE)), timeless(lasting.exchange(RESOLVE)));
 
@@ -288,7 +292,8 @@ class DirectLookupsIT {
     }
 
     private static String timeless(String response) {
-        return response.replaceAll("\r\n(Age|age|X-Consul-LastContact): \\d+", "\r\n$1: ?");
+        return response.replaceAll("\r\n(Age|age|X-Consul-LastContact): \\d+", "\r\n$1: ?")
+                .replaceAll("\r\ndate: [^\r]+", "");
     }
 
     private static long age(String response) {
