@@ -199,6 +199,8 @@ services:
       - ./compose/prometheus.yaml:/etc/prometheus/prometheus.yml:ro
       - ./monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
       - prometheus:/prometheus
+      - prometheus-agent:/agent:ro # has its token
+    depends_on: *invited
     network_mode: service:prometheus-network
   prometheus-agent:
     <<: *rollcall

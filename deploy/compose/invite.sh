@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes an invitation into the volume of each agent that has not joined yet. It acts with the key of a voter.
+# Writes an invitation into the volume of each agent that has not joined yet, and a token for Prometheus. It acts with the key of a voter.
 set -eu
 umask 077
 
@@ -35,3 +35,14 @@ invite prometheus
 invite voter-1 --voter
 invite voter-2 --voter
 invite voter-3 --voter
+
+# Prometheus runs as another user than the agents.
+token=/agents/prometheus/monitor.token
+until [ -e "$token" ]; do
+    if as_voter token create monitor --lookups >"$token.new"; then
+        chmod 644 "$token.new"
+        mv "$token.new" "$token"
+    else
+        sleep 1
+    fi
+done

@@ -6,6 +6,8 @@ rule_files: [alerts.yaml]
 
 scrape_configs:
   - job_name: rollcall
+    # Only a token gets the metrics that name services: rollcall token create monitor --lookups
+    authorization: { credentials_file: /agent/monitor.token }
     static_configs:
       - targets: ["voter-1:2381", "voter-2:2381", "voter-3:2381", "web-1:2381", "web-2:2381", "orders:2381", "gateway:2381", "envoy:2381", "prometheus:2381"]
 
@@ -18,7 +20,3 @@ scrape_configs:
     relabel_configs:
       - { source_labels: [__meta_rollcall_service], target_label: service }
       - { source_labels: [__meta_rollcall_id], target_label: instance }
-      - { source_labels: [__meta_rollcall_status], target_label: discovery_status }
-    # Only "up" keeps the status, for the alert about services without endpoints.
-    metric_relabel_configs:
-      - { action: labeldrop, regex: discovery_status }

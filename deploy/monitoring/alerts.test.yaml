@@ -25,8 +25,9 @@ tests:
       - { series: 'etcd_mvcc_db_total_size_in_bytes{job="rollcall", instance="n1"}', values: '1000000000x40' }
       - { series: 'etcd_server_quota_backend_bytes{job="rollcall", instance="n1"}', values: '2000000000x40' }
       - { series: 'rollcall_protected_services{job="rollcall", instance="n1"}', values: '0x40' }
-      - { series: 'up{job="services", service="web", instance="w1", discovery_status="passing"}', values: '0x40' }
-      - { series: 'up{job="services", service="web", instance="w2", discovery_status="critical"}', values: '0x40' }
+      - { series: 'rollcall_service_endpoints{job="rollcall", instance="n1", service="web"}', values: '1x40' }
+      - { series: 'rollcall_service_endpoints{job="rollcall", instance="n2", service="web"}', values: '0x40' }
+      - { series: 'rollcall_service_metrics_complete{job="rollcall", instance="n1"}', values: '1x40' }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 3m }
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 9m }
@@ -130,14 +131,14 @@ tests:
           - { labels: '{alertname="RollcallDiskNearlyFull", instance="n1"}', value: 1 }
           - { labels: '{alertname="RollcallDiskNearlyFull", instance="n2"}', value: 1 }
 
-  - name: the instances of one service fail, the only one of another service disappears, and suspects remain of a third one
+  - name: the instances of one service fail, another service disappears, and a third one only leaves an incomplete scrape
     interval: 15s
     input_series:
-      - { series: 'up{job="services", service="failed", instance="f1", discovery_status="passing"}', values: '1x15 stale' }
-      - { series: 'up{job="services", service="failed", instance="f1", discovery_status="critical"}', values: '_x15 0x400' }
-      - { series: 'up{job="services", service="failed", instance="f2", discovery_status="draining"}', values: '1x400' }
-      - { series: 'up{job="services", service="gone", instance="g1", discovery_status="passing"}', values: '1x15 stale' }
-      - { series: 'up{job="services", service="cut-off", instance="c1", discovery_status="suspect"}', values: '0x400' }
+      - { series: 'rollcall_service_endpoints{job="rollcall", instance="n1", service="failed"}', values: '1x15 0x400' }
+      - { series: 'rollcall_service_endpoints{job="rollcall", instance="n1", service="gone"}', values: '1x15 stale' }
+      - { series: 'rollcall_service_metrics_complete{job="rollcall", instance="n1"}', values: '1x400' }
+      - { series: 'rollcall_service_endpoints{job="rollcall", cluster="large", instance="n2", service="omitted"}', values: '1x15 stale' }
+      - { series: 'rollcall_service_metrics_complete{job="rollcall", cluster="large", instance="n2"}', values: '0x400' }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 3m }
       - expr: count by (alertname, service) (ALERTS{alertstate="firing"})

@@ -1,7 +1,7 @@
 # Alert rules. The severity "page" marks the problems that need an operator at once.
 #
-# They expect two scrape jobs, as in compose/prometheus.yaml: "rollcall" for the agents and the sync of one cluster, and "services"
-# for the targets that an agent lists. If one Prometheus scrapes several clusters, give the targets of each a label "cluster".
+# They expect the scrape job "rollcall" for the agents and the sync of one cluster, as in compose/prometheus.yaml. If one Prometheus
+# scrapes several clusters, give the targets of each a label "cluster".
 groups:
   - name: rollcall
     rules:
@@ -60,20 +60,23 @@ groups:
             Soon the whole cluster refuses writes. Free disk space or enlarge the disk. If the store itself is large, run
             "etcdctl compact" and "etcdctl defrag".
 
-      # "up" exists for every target, whether it has metrics or not. A service whose last instance is gone counts for an hour.
+      # In a secure cluster, the job needs a token. A service whose last instance is gone counts for an hour, if a scrape has all services.
       - alert: RollcallServiceWithoutEndpoints
         expr: |
-          count by (cluster, service) (last_over_time(up{job="services"}[1h]))
-          unless
-          count by (cluster, service) (up{job="services", discovery_status=~"passing|warning|suspect"})
+          max by (cluster, service) (rollcall_service_endpoints{job="rollcall"}) == 0
+          or (
+            0 * max by (cluster, service) (last_over_time(rollcall_service_endpoints{job="rollcall"}[1h]))
+            unless max by (cluster, service) (rollcall_service_endpoints{job="rollcall"})
+            and on (cluster) rollcall_service_metrics_complete{job="rollcall"} == 1
+          )
         for: 1m
         labels: { severity: page }
         annotations:
           manual: docs/operate/troubleshooting.md#an-instance-gets-no-traffic
           summary: "The service {{ $labels.service }} has no endpoints."
           description: >-
-            Clients cannot reach it, unless it fails over to another site. "rollcall history {{ $labels.service }}" shows when its
-            instances failed, and why. If it was removed on purpose, silence this alert for an hour.
+            Clients cannot reach it. "rollcall instances {{ $labels.service }}" says why, and "rollcall history {{ $labels.service }}"
+            since when. If it was removed on purpose, silence this alert for an hour.
 
       - alert: RollcallProtectionActive
         expr: max by (cluster) (rollcall_protected_services{job="rollcall"}) > 0

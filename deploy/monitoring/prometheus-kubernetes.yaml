@@ -1,6 +1,8 @@
-# Scrape jobs for a Prometheus in the Kubernetes cluster. alerts.yaml expects them.
+# Scrape jobs for a Prometheus in the Kubernetes cluster. alerts.yaml expects the first.
 scrape_configs:
   - job_name: rollcall
+    # Only a token gets the metrics that name services: rollcall token create monitor --lookups. An open cluster needs none.
+    authorization: { credentials_file: /etc/rollcall/monitor.token }
     dns_sd_configs:
       - names: [_metrics._tcp.rollcall-peers.default.svc, _metrics._tcp.rollcall-sync.default.svc]
         refresh_interval: 10s
@@ -14,7 +16,3 @@ scrape_configs:
     relabel_configs:
       - { source_labels: [__meta_rollcall_service], target_label: service }
       - { source_labels: [__meta_rollcall_id], target_label: instance }
-      - { source_labels: [__meta_rollcall_status], target_label: discovery_status }
-    # Only "up" keeps the status, for the alert about services without endpoints.
-    metric_relabel_configs:
-      - { action: labeldrop, regex: discovery_status }

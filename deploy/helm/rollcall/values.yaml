@@ -107,6 +107,8 @@ monitors:
   enabled: false
   interval: 30s
   labels: {} # those that your Prometheus selects
+  # A Secret whose key "token" has the result of "rollcall token create monitor --lookups". The metrics that name services need it.
+  tokenSecret: ""
 
 # Runs "rollcall kubernetes sync".
 sync:

@@ -23,6 +23,11 @@ spec:
   podMetricsEndpoints:
     - port: {{ ternary "rollcall-agent" "metrics" (eq $kind "sidecars") }}
       interval: {{ $.Values.monitors.interval | default "30s" }}
+      {{- /* Any pod can pass for a sidecar, and would get the token. */}}
+      {{- if and (eq $kind "voters") $.Values.monitors.tokenSecret }}
+      authorization:
+        credentials: { name: {{ $.Values.monitors.tokenSecret | quote }}, key: token }
+      {{- end }}
       relabelings:
         {{- if eq $kind "sidecars" }}
         - action: keep

@@ -377,7 +377,7 @@ public final class Agent {
                 ThreadLocal.withInitial(() -> router(created, gateway, diagnostics));
         httpHandler = request -> routers.get().handle(request);
         lookups = guard(created).guard(discovery.directRoute(), config.hostNames());
-        probeHandler = OperatorRoutes.probes(vertx, created.health(), metrics);
+        probeHandler = OperatorRoutes.probes(vertx, created.health(), scrapes(created));
         Backend guarded =
                 new SidecarMembers(HostCalls.of(config, discovery.guard(role.forCallers())), role::holdsStore);
         gate.open(EtcdGrpcService.of(guarded, maxBytes, config.listen().reflection(), calls, services -> {
@@ -402,6 +402,11 @@ public final class Agent {
             }
         });
         vertx.runOnContext(v -> announceReady(created, progressTimer));
+    }
+
+    private OperatorRoutes.Scrapes scrapes(Components created) {
+        return new OperatorRoutes.Scrapes(
+                metrics, guard(created).guard(created.discovery().serviceMetrics(), config.hostNames()));
     }
 
     private RouteGuard guard(Components created) {
@@ -486,7 +491,7 @@ public final class Agent {
         MemberList members = new MemberList(created.discovery().ownBackend(), created.probes());
         guard(created).mountOn(router, config.hostNames());
         created.discovery().mountOn(router);
-        OperatorRoutes.mount(vertx, router, created.health(), metrics, members);
+        OperatorRoutes.mount(vertx, router, created.health(), scrapes(created), members);
         diagnostics.mountOn(router);
         MonitorRoute.mountOn(router, created.discovery()::requireRoot);
         new ReloadRoutes(reloader, created.discovery().gate()).mountOn(router);

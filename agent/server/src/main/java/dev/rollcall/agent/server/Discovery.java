@@ -112,6 +112,7 @@ public final class Discovery {
     private final RemoteOperations operations;
     private final KvRoutes consulKeys;
     private final Routes routes;
+    private final ServiceMetrics serviceMetrics;
     private final List<CatchUp> catchUps = new ArrayList<>();
     private final Vertx vertx;
 
@@ -204,6 +205,8 @@ public final class Discovery {
                 agentId, host, table::directory, role::holdsStore, self, members::get, zone.listen(), zone.domain());
         this.routes = routes(config, role, info, blockingQueries, maxWaiting, metrics);
         xdsMetrics(metrics);
+        this.serviceMetrics =
+                new ServiceMetrics(vertx, table, gate, () -> role.holdsStore() || history.isRecorder(), metrics);
         metrics.gauge("rollcall_admission_wait_seconds", () -> queuedMs() / 1e3)
                 .help("For how long this agent has been waiting in the queue of its voter; 0 if it is not.");
     }
@@ -389,6 +392,10 @@ public final class Discovery {
 
     Future<Void> requireRoot(RoutingContext context) {
         return gate.requireRoot(ApiRequest.of(context));
+    }
+
+    ServiceMetrics serviceMetrics() {
+        return serviceMetrics;
     }
 
     History history() {

@@ -8,11 +8,15 @@ import dev.rollcall.agent.transport.http.PathPrefixes;
 import dev.rollcall.agent.transport.http.Problem;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.agent.transport.http.message.DirectRoute;
+import dev.rollcall.agent.transport.http.message.RequestHead;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Refuses strangers before any route gets their requests, so that a new route is protected without doing anything. It does not get
@@ -46,6 +50,14 @@ record RouteGuard(Gate gate, Strangers strangers) {
     DirectRoute guard(DirectRoute lookups, List<String> hostNames) {
         HostHeaderFilter hosts = new HostHeaderFilter(hostNames);
         return request -> hosts.accepts(request) && strangers.admits(request) ? lookups.reply(request) : null;
+    }
+
+    /** Returns the part of the metrics that needs the checks of a lookup. It is empty for a request that fails them. */
+    Function<RoutingContext, Future<Buffer>> guard(ServiceMetrics metrics, List<String> hostNames) {
+        HostHeaderFilter hosts = new HostHeaderFilter(hostNames);
+        return context -> hosts.accepts(RequestHead.of(context)) && strangers.admitsOnAnyPort(RequestHead.of(context))
+                ? metrics.page(ApiRequest.of(context))
+                : Future.succeededFuture(Buffer.buffer());
     }
 
     private void check(RoutingContext context) {

@@ -205,7 +205,7 @@ public record Target(
                 || tags.stream().anyMatch(tag -> ofChecks.stream().anyMatch(tag::equalsIgnoreCase));
     }
 
-    private boolean matches(ServiceInstance instance) {
+    public boolean matches(ServiceInstance instance) {
         return isInSubset(instance) && (port.isEmpty() || portOf(instance) != null);
     }
 

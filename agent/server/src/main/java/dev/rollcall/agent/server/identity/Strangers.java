@@ -59,7 +59,12 @@ public record Strangers(AgentConfig config, BooleanSupplier authentication, Pred
     }
 
     public boolean admits(RequestHead request) {
-        if (request.isLocal() || !mayConnect() || authentication.getAsBoolean()) {
+        return !mayConnect() || admitsOnAnyPort(request);
+    }
+
+    /** The port for metrics can be open to other hosts although the client port is not. */
+    public boolean admitsOnAnyPort(RequestHead request) {
+        if (request.isLocal() || config.listen().insecure() || authentication.getAsBoolean()) {
             return true;
         }
         SSLSession session = request.session();

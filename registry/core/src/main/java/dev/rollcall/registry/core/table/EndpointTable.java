@@ -11,10 +11,12 @@ import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.core.table.records.OmissionWatch;
 import dev.rollcall.registry.core.table.records.StoredLists;
 import dev.rollcall.registry.core.table.records.TableScope;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.loop.EventLoop;
+import dev.rollcall.registry.platform.process.Version;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashSet;
@@ -51,6 +53,7 @@ public final class EndpointTable implements Lookup {
     private final StoredLists lists;
     private final UpdateNotifier topics;
     private final ClientUses uses;
+    private final EmptyLookups emptyLookups;
     private final OmissionWatch omissions;
     private final SuspectKeeper keeper;
     private final FailingServices failing = new FailingServices();
@@ -85,6 +88,7 @@ public final class EndpointTable implements Lookup {
         this.model = new TableModel(protection, loop::monotonicMs);
         this.topics = new UpdateNotifier(loop, this::heldView);
         this.uses = new ClientUses(loop::monotonicMs);
+        this.emptyLookups = new EmptyLookups(loop::monotonicMs);
         this.lists = model.lists;
         this.status = new TableStatus(model, this::scope, ready.future());
         this.all = new AllServices(this);
@@ -254,6 +258,15 @@ public final class EndpointTable implements Lookup {
     /** Returns the services that were passed to {@link #find} and {@link #subscribe}. */
     public ClientUses uses() {
         return uses;
+    }
+
+    @Override
+    public void noteEmpty(String service, EmptyReason.Kind reason) {
+        emptyLookups.add(service, reason);
+    }
+
+    public EmptyLookups emptyLookups() {
+        return emptyLookups;
     }
 
     /** Removes the services from {@link #uses} that were not used for an hour. Has to run every few minutes. */

@@ -2,6 +2,7 @@ package dev.rollcall.registry.core.table;
 
 import dev.rollcall.registry.core.table.records.Freshness;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
+import dev.rollcall.registry.model.EmptyReason;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.Target;
 import io.vertx.core.Future;
@@ -55,6 +56,9 @@ public interface Lookup {
     Lookup site(String name);
 
     SiteDirectory directory();
+
+    /** Counts that a client got a list without endpoints. */
+    default void noteEmpty(String service, EmptyReason.Kind reason) {}
 
     /** Returns the lookup whose age a list of this one has: that of a lost site to which the service fails over, or this one. */
     default Lookup oldestOf(ServiceView view) {

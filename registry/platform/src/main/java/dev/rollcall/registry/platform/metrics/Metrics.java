@@ -50,6 +50,11 @@ public final class Metrics {
         ProcessMetrics.bind(this);
     }
 
+    /** Returns a registry without the metrics of the process. */
+    public static Metrics empty() {
+        return new Metrics(new ConcurrentSkipListMap<>());
+    }
+
     private Metrics(Map<String, Family> families) {
         this.families = families;
     }
@@ -154,13 +159,18 @@ public final class Metrics {
 
     /** Returns all metrics in text format. Reads files of {@code /proc}, so it must not run on an event loop. */
     public String page() {
+        return text() + JvmMetrics.page();
+    }
+
+    /** Returns the registered metrics, without those of the JVM. */
+    public String text() {
         StringBuilder page = new StringBuilder(32_768);
         families.forEach((name, family) -> {
             page.append("# HELP ").append(name).append(' ').append(family.help).append('\n');
             page.append("# TYPE ").append(name).append(' ').append(family.type).append('\n');
             family.series.forEach((labels, series) -> write(page, name, labels, series));
         });
-        return page.append(JvmMetrics.page()).toString();
+        return page.toString();
     }
 
     private Family family(String name, String help, String type) {

@@ -134,7 +134,11 @@ public final class DnsResolver {
 
     private Future<@Nullable DnsAnswer> answer(DnsZone.Question question) {
         try {
-            return Future.succeededFuture(zone.answer(question));
+            DnsAnswer answer = zone.answer(question);
+            if (answer != null && answer.whyEmpty() != null) {
+                lookup.noteEmpty(question.data().asked, answer.whyEmpty());
+            }
+            return Future.succeededFuture(answer);
         } catch (QueryData.Pending pending) {
             return pending.list.transform(list -> list.succeeded()
                     ? answer(question)

@@ -34,6 +34,9 @@ final class QueryData {
     /** The part of the last name that does not exist; null if that is no name of a service. */
     EmptyReason.@Nullable Kind missing;
 
+    /** The label of the last service that was found, or else of the first that was asked for; empty for none. */
+    String asked = "";
+
     /** The query has to wait for a list, or the list is unavailable. */
     static final class Pending extends RuntimeException {
         final transient Future<?> list;
@@ -70,6 +73,9 @@ final class QueryData {
 
     Found service(String name) {
         Found found = read(site.isEmpty() ? "" : site + "/", name, service -> lookup.apply(site, service));
+        if (asked.isEmpty() || found.view().exists()) {
+            asked = name;
+        }
         if (!name.equals(SERVERS) || isRemote()) {
             return found;
         }

@@ -204,7 +204,7 @@ public final class DiscoveryRoutes {
         return acceptsStream(head) || !service.isInMemory(request)
                 ? null
                 : service.targets(request, scope)
-                        .compose(targets -> service.reply(request, targets, scope))
+                        .compose(targets -> service.reply(request, targets, scope, true))
                         .result();
     }
 
@@ -453,7 +453,7 @@ public final class DiscoveryRoutes {
         service.targets(request, scope)
                 .compose(targets -> isStream(context)
                         ? follow(context, targets, request)
-                        : service.reply(request, targets, scope).map(reply -> {
+                        : service.reply(request, targets, scope, false).map(reply -> {
                             send(context, lookups, reply);
                             return null;
                         }))
@@ -479,7 +479,8 @@ public final class DiscoveryRoutes {
                             candidates,
                             all ? lookup::observe : lookup::subscribe,
                             new ServiceLookup.ExplainedStart(
-                                    view -> service.explained(view, request, scope), listener)));
+                                    view -> service.explained(view, request, scope),
+                                    (view, reset) -> listener.accept(service.counted(view, request), reset))));
         } catch (Targets.LimitException full) {
             streams.decrementAndGet();
             return Future.failedFuture(full);

@@ -138,21 +138,28 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
         }
     }
 
-    /** @param targets the result of {@link #targets} */
-    Future<Reply> reply(Request request, List<Target> targets, ReadScope scope) {
+    /**
+     * @param targets the result of {@link #targets}
+     * @param direct whether the router takes over unless the result is complete at once
+     */
+    Future<Reply> reply(Request request, List<Target> targets, ReadScope scope, boolean direct) {
         return Targets.find(targets, request.all() ? lookup::inspect : lookup::find)
                 .compose(resolved -> {
                     DiscoveryErrors.requireListed(
                             resolved.whole(), resolved.target().site());
                     if (request.filter().isBlank()) {
+                        if (resolved.whole().view().exists()) {
+                            countIfEmpty(resolved, request);
+                            return Future.succeededFuture(described(shared(resolved, request), resolved));
+                        }
                         // Unknown names would only displace the other shared lists.
-                        return resolved.whole().view().exists()
-                                ? Future.succeededFuture(described(shared(resolved, request), resolved))
-                                : explained(resolved.view(), request, scope)
-                                        .map(view -> described(
-                                                Reply.of(encode(resolved, view, request)
-                                                        .next()),
-                                                resolved));
+                        Future<ServiceView> explained = explained(resolved.view(), request, scope);
+                        return direct && !explained.isComplete()
+                                ? Future.succeededFuture()
+                                : explained.map(view -> described(
+                                        Reply.of(encode(resolved, counted(view, request), request)
+                                                .next()),
+                                        resolved));
                     }
                     if (request.standby()) {
                         throw new RejectedException(
@@ -160,6 +167,7 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
                     }
                     return catalog.query(resolved.view(), request.filter())
                             .compose(view -> explained(view, request, scope))
+                            .map(view -> counted(view, request))
                             .map(view -> described(Reply.inParts(encode(resolved, view, request)), resolved));
                 });
     }
@@ -180,6 +188,23 @@ record ServiceLookup(Lookup lookup, Catalog catalog, Gate gate) {
                         : Future.succeededFuture(name))
                 .map(name ->
                         name.isEmpty() ? view : view.absent(new EmptyReason(EmptyReason.Kind.NOT_REGISTERED, name)));
+    }
+
+    /** Selects a subset only if it may be empty. */
+    private void countIfEmpty(Targets.Resolved resolved, Request request) {
+        Target target = resolved.target();
+        if (target.isWhole() || resolved.whole().view().endpoints().stream().noneMatch(target::matches)) {
+            counted(resolved.view(), request);
+        }
+    }
+
+    /** Counts a list without endpoints, unless an operator has asked for all instances. */
+    ServiceView counted(ServiceView view, Request request) {
+        EmptyReason reason = request.all() ? null : view.whyEmpty();
+        if (reason != null) {
+            lookup.noteEmpty(view.name(), reason.kind());
+        }
+        return view;
     }
 
     private Future<String> nearest(String name, ReadScope scope) {

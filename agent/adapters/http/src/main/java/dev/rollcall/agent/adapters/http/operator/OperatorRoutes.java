@@ -10,11 +10,13 @@ import dev.rollcall.agent.transport.http.RequestFailures;
 import dev.rollcall.agent.transport.http.StoreErrors;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.registry.platform.process.Version;
+import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
@@ -22,12 +24,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Routes for operators: health, version, metrics, members, and the description of the HTTP API. */
@@ -39,12 +38,15 @@ public final class OperatorRoutes {
     private static final String TRAEFIK_MIDDLEWARES = """
             {"http":{"middlewares":{"rollcall-retry":{"retry":{"attempts":24}}}}}""";
 
-    private static final DateTimeFormatter HTTP_DATE = DateTimeFormatter.ofPattern(
-                    "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
-            .withZone(ZoneOffset.UTC);
-
     /** The paths of {@link #mountAlways}. */
     private static final PathPrefixes OPEN = new PathPrefixes("/health", "/livez", "/readyz", "/version", "/metrics");
+
+    /** @param ofCaller returns the metrics that follow those which all callers get */
+    public record Scrapes(Metrics metrics, Function<RoutingContext, Future<Buffer>> ofCaller) {
+        Scrapes(Metrics metrics) {
+            this(metrics, context -> Future.succeededFuture(Buffer.buffer()));
+        }
+    }
 
     private OperatorRoutes() {}
 
@@ -67,8 +69,8 @@ public final class OperatorRoutes {
     }
 
     /** Mounts the routes, after {@link #mountGuard}. */
-    public static void mount(Vertx vertx, Router router, BackendHealth health, Metrics metrics, MemberList members) {
-        mountAlways(vertx, router, health, metrics);
+    public static void mount(Vertx vertx, Router router, BackendHealth health, Scrapes scrapes, MemberList members) {
+        mountAlways(vertx, router, health, scrapes);
         router.get("/v1/members").handler(members::respond);
         router.route("/v1/members").handler(AllowedMethods.refuse("GET", Problem::send));
         // Few agents get this request, so the document is not kept. Concurrent requests share one copy.
@@ -86,8 +88,8 @@ public final class OperatorRoutes {
     }
 
     /** Returns a handler with only the routes for health probes and metrics. */
-    public static Handler<HttpServerRequest> probes(Vertx vertx, BackendHealth health, Metrics metrics) {
-        return probesAnd(vertx, health, metrics, router -> {});
+    public static Handler<HttpServerRequest> probes(Vertx vertx, BackendHealth health, Scrapes scrapes) {
+        return probesAnd(vertx, health, scrapes, router -> {});
     }
 
     /**
@@ -100,18 +102,18 @@ public final class OperatorRoutes {
     public static Handler<HttpServerRequest> starting(
             Vertx vertx, Metrics metrics, Supplier<String> progress, Consumer<Router> apis) {
         BackendHealth health = BackendHealth.whileStarting(progress);
-        return probesAnd(vertx, health, metrics, router -> {
+        return probesAnd(vertx, health, new Scrapes(metrics), router -> {
             apis.accept(router);
             router.route().handler(context -> Problem.send(context, 503, "this agent is starting: " + progress.get()));
         });
     }
 
     private static Handler<HttpServerRequest> probesAnd(
-            Vertx vertx, BackendHealth health, Metrics metrics, Consumer<Router> others) {
+            Vertx vertx, BackendHealth health, Scrapes scrapes, Consumer<Router> others) {
         ThreadLocal<Router> routers = ThreadLocal.withInitial(() -> {
             Router router = Router.router(vertx);
             Parameters.mountUrlCheck(router, RoutingContext::next);
-            mountAlways(vertx, router, health, metrics);
+            mountAlways(vertx, router, health, scrapes);
             others.accept(router);
             return router;
         });
@@ -119,11 +121,11 @@ public final class OperatorRoutes {
     }
 
     /** Mounts the routes that work without a store and accept any host name, for health probes and metrics. */
-    private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Metrics metrics) {
-        new HealthRoutes(health, metrics).mountOn(router);
+    private static void mountAlways(Vertx vertx, Router router, BackendHealth health, Scrapes scrapes) {
+        new HealthRoutes(health, scrapes.metrics()).mountOn(router);
         router.route("/version").handler(AllowedMethods.only("GET", context -> version(health, context)));
-        MetricsPage page = new MetricsPage(vertx, metrics::page);
-        router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, context)));
+        MetricsPage page = new MetricsPage(vertx, scrapes.metrics()::page);
+        router.route("/metrics").handler(AllowedMethods.only("GET,HEAD", context -> metrics(page, scrapes, context)));
     }
 
     /** Returns the versions. A client agent returns those of its upstream member, which may be any etcd release. */
@@ -150,14 +152,24 @@ public final class OperatorRoutes {
         return versions.toBuffer();
     }
 
-    private static void metrics(MetricsPage page, RoutingContext context) {
-        page.get()
-                .onSuccess(text -> context.response()
-                        .putHeader("Content-Type", Metrics.CONTENT_TYPE)
-                        // Operators compare the clocks of agents with it.
-                        .putHeader("Date", HTTP_DATE.format(Instant.now()))
-                        .end(Bodies.of(context, text)))
-                .onFailure(context::fail);
+    /** The parts are written one by one, because requests share them. */
+    private static void metrics(MetricsPage page, Scrapes scrapes, RoutingContext context) {
+        Future<Buffer> common = page.get();
+        Future<Buffer> own = scrapes.ofCaller().apply(context);
+        Future.all(common, own).onFailure(context::fail).onSuccess(both -> {
+            HttpServerResponse response = context.response()
+                    .putHeader("Content-Type", Metrics.CONTENT_TYPE)
+                    .putHeader(
+                            "Content-Length",
+                            Integer.toString(
+                                    common.result().length() + own.result().length()));
+            if (context.request().method().equals(HttpMethod.HEAD)) {
+                response.end();
+            } else {
+                response.write(common.result());
+                response.end(own.result());
+            }
+        });
     }
 
     private static String readOpenApi() {

@@ -73,7 +73,7 @@ class OperatorRoutesTest {
                             () -> checkProblem,
                             () -> null,
                             () -> lookups),
-                    metrics,
+                    new OperatorRoutes.Scrapes(metrics),
                     new MemberList(backend, this::status));
         });
     }

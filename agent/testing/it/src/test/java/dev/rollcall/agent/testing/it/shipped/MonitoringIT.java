@@ -368,7 +368,10 @@ class MonitoringIT {
                 directory.resolve("prometheus.yaml"),
                 "global: { scrape_interval: 1s, evaluation_interval: 500ms }\nrule_files: [alerts.yaml]\n"
                         + Shipped.file("deploy/monitoring/prometheus-kubernetes.yaml")
-                                .replace("10s", "1s"));
+                                .replace("10s", "1s")
+                                .replace(
+                                        "/etc/rollcall/monitor.token",
+                                        "" + Files.writeString(directory.resolve("token"), "unused")));
         Program prometheus = network.start(
                 "prometheus", "--config.file=" + file, "--storage.tsdb.path=" + directory.resolve("prometheus"));
         resources.push(prometheus);
