@@ -19,6 +19,9 @@ public final class TextSearch {
     private static final int MAX_LENGTH = 200;
     private static final Pattern SPACES = Pattern.compile("\\s+");
 
+    /** Such a word has to match whole, because {@code version=7} is not {@code version=70}. */
+    private static final Pattern PAIR = Pattern.compile("[^=]+=.+");
+
     private final Catalog catalog;
     private final List<String> words;
 
@@ -29,8 +32,11 @@ public final class TextSearch {
             throw new RejectedException(400, "the search is too long: use at most " + MAX_LENGTH + " characters");
         }
         this.catalog = catalog;
-        this.words =
-                text.isBlank() ? List.of() : List.of(SPACES.split(text.strip().toLowerCase(Locale.ROOT), -1));
+        this.words = text.isBlank()
+                ? List.of()
+                : SPACES.splitAsStream(text.strip().toLowerCase(Locale.ROOT))
+                        .map(word -> PAIR.matcher(word).matches() ? " " + word + " " : word)
+                        .toList();
     }
 
     /** Returns the matching part of a selection. The pages of a {@link Selection#paged} one are searched when they are read. */
@@ -50,7 +56,7 @@ public final class TextSearch {
     /** The web page has the same rule for the instances of one service. */
     private boolean matches(ServiceInstance instance, Runnable deadline) {
         deadline.run();
-        StringJoiner text = new StringJoiner(" ");
+        StringJoiner text = new StringJoiner(" ", " ", " ");
         text.add(instance.service()).add(instance.id());
         text.add(instance.registeredName()).add(instance.registeredId());
         text.add(instance.address() + ":" + instance.port());

@@ -1,5 +1,6 @@
 // All agents of the cluster, or those whose clients use a service.
-import { request, RequestError } from './api.js';
+import { remember, remembered } from './address.js';
+import { get, request, RequestError } from './api.js';
 import { chips, compareNames, count, h, hasWords, moment, notice, search, showMore, update } from './dom.js';
 import { problem } from './override.js';
 
@@ -22,11 +23,27 @@ const ROLES = ['voter', 'learner', 'client'];
  * @param {string} service whose consumers to read; empty for all agents
  */
 async function read(service) {
+  const silent = service ? [] : silentMembers();
   /** @type {{ agents: Agent[] }} */
   const { agents } = await request('GET', service ? `v1/services/${encodeURIComponent(service)}/consumers` : 'v1/agents');
+  for (const name of await silent) {
+    agents.filter(agent => agent.id === name && agent.role !== 'client' && agent.state === 'alive')
+      .forEach(agent => Object.assign(agent, { state: 'unreachable', started: null }));
+  }
   /** @param {Agent} agent */
   const rank = agent => (agent.state === 'alive' ? ROLES.indexOf(agent.role) : -1);
   return agents.sort((a, b) => rank(a) - rank(b) || compareNames(a.id, b.id));
+}
+
+/**
+ * The lease of a member outlasts its process, and never expires without a quorum.
+ *
+ * @returns {Promise<string[]>} the names of the members that do not respond
+ */
+function silentMembers() {
+  return get('v1/members').then(
+    /** @param {{ name: string, term: number | null }[]} members */
+    members => members.filter(member => member.term === null).map(member => member.name), () => []);
 }
 
 /**
@@ -88,19 +105,21 @@ export function agentsView(shared, service) {
   const rest = h('div', { class: 'rest' }, notice('Loading agents'));
   /** @type {Agent[] | undefined} */
   let agents;
-  let query = '';
-  let filter = '';
+  let query = remembered('q');
+  let filter = remembered('show');
   let limit = PAGE;
   let timer = 0;
   let closed = false;
 
   const filters = chips(/** @param {string} selected */ selected => {
     filter = selected;
+    remember({ show: filter });
     limit = PAGE;
     draw();
   });
-  const field = search('Name, address, zone, version, service', '', /** @param {string} text */ text => {
+  const field = search('Name, address, zone, version, service', query, /** @param {string} text */ text => {
     query = text;
+    remember({ q: query });
     limit = PAGE;
     draw();
   });

@@ -9,6 +9,7 @@ const LONG_TIMEOUT_MS = 20_000;
 /** The agent sends a heartbeat every 15 s. */
 const SILENCE_MS = 20_000;
 const RETRY_MS = [500, 1_000, 2_000, 5_000];
+const ELECTION = /timed out|timeout|store has not responded|deadline|no leader|leader changed/i;
 const TOKEN = 'rollcall.token';
 const USER = 'rollcall.user';
 
@@ -29,7 +30,10 @@ async function failure(response) {
   } catch {
     // Not from an agent: the status has to do.
   }
-  const text = body.detail ?? body.message ?? `the agent responded with status ${response.status}`;
+  const given = body.detail ?? body.message ?? `the agent responded with status ${response.status}`;
+  const text = response.status >= 500 && ELECTION.test(given)
+    ? 'the store does not respond, as during the election of a leader. Try again in a few seconds; a change may still take effect'
+    : given;
   // The agent's text for 401 is advice for programs.
   const missingLogin = response.status === 401 && (user() ? 'the login is no longer valid' : 'this needs a login');
   return new RequestError(response.status, missingLogin || text.replace(/^etcdserver: /, ''), body.code);

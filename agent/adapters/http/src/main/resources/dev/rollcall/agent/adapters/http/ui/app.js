@@ -1,7 +1,9 @@
 // The frame of the page: views, connection state and keyboard.
+import { parts } from './address.js';
 import { agentsView } from './agents.js';
 import { follow, get, login, logout, user } from './api.js';
-import { h, plain, time } from './dom.js';
+import { caller } from './caller.js';
+import { confirmDiscard, h, plain, time } from './dom.js';
 import { historyView } from './history.js';
 import { keysView } from './keys.js';
 import { membersView } from './members.js';
@@ -29,6 +31,8 @@ const shared = {
   loaded: false,
   /** What /v1/agent returned last. */
   agent: { id: '', role: '', services: [] },
+  /** Whether the user may change only some services. */
+  limited: false,
   writes: document.documentElement.dataset.writes === 'true',
 };
 let view;
@@ -36,12 +40,13 @@ let changed = new Set();
 let redraw;
 
 function open() {
-  const [path, ...rest] = location.hash.replace(/^#\/?/, '').split('/');
+  const [path, ...rest] = parts().path.replace(/^#\/?/, '').split('/');
   const name = Object.hasOwn(VIEWS, path) ? path : 'services';
   const parameter = decoded(rest.join('/'));
   const create = name === 'services' && parameter ? serviceView : VIEWS[name];
   const last = view?.key;
   view?.close?.();
+  document.querySelectorAll('dialog').forEach(dialog => dialog.close(''));
   view = create(shared, parameter);
   main.replaceChildren(view.element);
   for (const link of links) {
@@ -138,6 +143,11 @@ async function identify() {
     showAccount(shared.agent.authentication);
     showOpen(shared.agent.open ?? []);
     view.changed?.(new Set());
+    const { user: name, all } = await caller();
+    shared.limited = !all;
+    document.getElementById('acting').textContent =
+      user() || !shared.agent.authentication ? '' : name ? `as ${plain(name)}` : 'read-only';
+    view.changed?.(new Set());
   } catch {
     // The stream reports lost connections.
   }
@@ -174,7 +184,12 @@ function move(all, step) {
 }
 
 function key(event) {
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) {
+  const dialog = [...document.querySelectorAll('dialog[open]')].at(-1);
+  if (event.key === 'Escape' && dialog?.dataset.edited) {
+    event.preventDefault();
+    confirmDiscard().then(yes => yes && dialog.close());
+  }
+  if (event.ctrlKey || event.metaKey || event.altKey || dialog) {
     return;
   }
   const field = event.target.closest('input, textarea, select');
@@ -199,7 +214,7 @@ function key(event) {
   } else if (event.key === '/' && search) {
     search.focus();
     search.select();
-  } else if (links[event.key - 1]) {
+  } else if (links[event.key - 1] && !main.querySelector('textarea')) {
     location.hash = links[event.key - 1].hash;
   } else {
     return;
@@ -218,6 +233,7 @@ account.addEventListener('click', () => (user() ? logout() : login()));
 // What the page may show depends on the user.
 addEventListener('login', () => {
   showAccount(true);
+  identify();
   reconnect();
   open();
 });

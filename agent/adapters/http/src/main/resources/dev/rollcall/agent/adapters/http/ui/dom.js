@@ -89,10 +89,10 @@ export function moment(text) {
 /** Orders names, with web-2 before web-10. */
 export const compareNames = new Intl.Collator('en', { numeric: true }).compare;
 
-/** Whether a text contains all words of a search, in any case. */
+/** Whether a text contains all words of a search, in any case. A word such as version=7 has to match whole. */
 export function hasWords(text, query) {
-  const lower = text.toLowerCase();
-  return query.toLowerCase().split(/\s+/).every(word => lower.includes(word));
+  const lower = ` ${text.toLowerCase()} `;
+  return query.toLowerCase().split(/\s+/).every(word => lower.includes(/^[^=]+=./.test(word) ? ` ${word} ` : word));
 }
 
 /** Returns buttons that select one filter of a list. Each choice is a name, empty for all, and its number of rows. */
@@ -126,6 +126,11 @@ export function search(label, value, changed) {
 /** Returns a message in place of content. */
 export function notice(title, text = '', ...actions) {
   return h('div', { class: 'notice' }, h('strong', {}, title), text && h('p', {}, text), actions);
+}
+
+/** Asks before input is lost. Returns whether the user agreed. */
+export function confirmDiscard() {
+  return confirm('Discard your changes?', 'They have not been saved.', 'Discard');
 }
 
 /** Asks before a change. Returns whether the user agreed. */

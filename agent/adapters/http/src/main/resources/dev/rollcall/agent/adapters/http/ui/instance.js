@@ -7,6 +7,7 @@ import { doubtText, pill } from './status.js';
 
 /** Further metadata is shown with the details. */
 const SHOWN_META = 4;
+const WARM_UP_STEPS = 5;
 
 /**
  * @typedef {{ name?: string, type: string, status: string, target?: string, output?: string, problem?: string,
@@ -22,6 +23,8 @@ const SHOWN_META = 4;
  * @property {{ checks: Check[], time?: string }} [outputs] the checks as their agent has reported them
  * @property {string} [lease]
  * @property {boolean} needsLogin whether the lease is shown to users only
+ * @property {boolean} [writable] whether the user may change it
+ * @property {string} [since] when it got its status
  * @property {boolean} open
  * @property {boolean} busy whether the outputs are being fetched
  * @property {Error} [error] of the last attempt to fetch them
@@ -63,13 +66,13 @@ function checkItem(check) {
  * @param {Card} card
  * @param {Actions} [actions]
  */
-function details({ instance, outputs, busy }, actions) {
+function details({ instance, outputs, busy, writable }, actions) {
   // The owner knows the outputs of the checks, and the record their names.
   const named = instance.checks ?? [];
   const checks = outputs?.checks.map((check, i) => ({ ...check, name: named[i]?.name || check.target })) ?? named;
   return h('div', { class: 'details' },
     h('ul', { class: 'checks' }, checks.map(checkItem)),
-    actions && h('p', { class: 'outputs' },
+    actions && writable && h('p', { class: 'outputs' },
       h('button', { disabled: busy, onclick: () => actions.fetchOutputs(instance) }, 'Fetch check output'),
       outputs?.time && h('small', {}, checks.length ? `fetched at ${moment(outputs.time)}` : 'The instance has no checks.')));
 }
@@ -79,8 +82,8 @@ function details({ instance, outputs, busy }, actions) {
  * @param {Actions} [actions] none for a copy, which only its own site can change
  */
 export function instanceCard(card, actions) {
-  const { instance, local, outputs, lease, needsLogin, open, busy, error } = card;
-  const { override, reason, users } = instance;
+  const { instance, local, outputs, lease, needsLogin, open, busy, error, writable, since } = card;
+  const { override, reason, users, warmUp } = instance;
   const name = instance.registeredId ?? instance.id;
   const draining = instance.status === 'draining' || override?.drain;
   const host = instance.address.includes(':') && instance.port ? `[${instance.address}]` : instance.address;
@@ -89,6 +92,7 @@ export function instanceCard(card, actions) {
   return h('article', { class: `instance ${instance.status}`, 'aria-busy': String(busy) },
     h('header', {},
       pill(instance.status),
+      since && h('small', {}, `since ${moment(since)}`),
       instance.reachable === false && h('span', { class: 'pill critical' }, 'unreachable'),
       h('h2', {}, !actions ? name : h('button', {
         class: 'plain', 'data-row': true, 'aria-expanded': String(open), onclick: () => actions.toggle(instance),
@@ -96,20 +100,21 @@ export function instanceCard(card, actions) {
       h('span', { class: 'address' }, instance.port ? `${host}:${instance.port}` : host),
       instance.external && h('span', { class: 'mark', title: 'Registered without an agent of its own' }, 'external'),
       !actions && h('span', { class: 'mark', title: 'Only its own site can change it' }, `copy from ${instance.site}`),
-      actions && (!instance.imported || instance.agent.id === 'etcd-keys') && h('span', { class: 'buttons' },
+      actions && writable && (!instance.imported || instance.agent.id === 'etcd-keys') && h('span', { class: 'buttons' },
         h('button', { onclick: () => actions.change(instance) }, 'Weight and tags'),
         h('button', { onclick: () => (draining ? actions.undo : actions.drain)(instance) }, draining ? 'Return to traffic' : 'Drain'))),
     instance.unconfirmed && h('p', { class: 'doubt' }, h('strong', {}, 'Unconfirmed. '), doubtText(instance.unconfirmed),
       instance.reachable && ' The instance accepts connections.'),
     reason && !explained && h(draining ? 'p' : 'pre', { class: draining ? 'summary' : 'reason' }, reason),
-    override && overrideNote(override, actions && (() => actions.end(instance))),
+    override && overrideNote(override, actions && writable ? () => actions.end(instance) : undefined),
     h('dl', {},
       fact('Traffic', h('strong', {}, percent(instance.share)), instance.noTraffic && h('small', {}, ` because ${instance.noTraffic}`),
         instance.kept && h('small', {}, ` because ${instance.kept}`)),
       instance.site && fact('Site', instance.site),
       fact('Zone', instance.zone || '–'),
       fact('Weight', String(instance.effectiveWeight ?? instance.weight),
-        instance.effectiveWeight && h('small', {}, ` instead of ${instance.weight}`)),
+        instance.effectiveWeight && h('small', {}, ` instead of ${instance.weight}`),
+        warmUp?.fullWeight && h('small', {}, ` · warming up to ${warmUp.fullWeight}, step ${warmUp.step} of ${WARM_UP_STEPS}`)),
       open && instance.registeredId && fact('Label', h('code', {}, instance.id)),
       actions && !instance.external && !instance.imported && fact('Lease', `${instance.ttl} s `, open && lease && h('code', {}, lease),
         open && needsLogin && !lease && h('button', { class: 'link', onclick: login }, 'log in to see its ID')),

@@ -1,7 +1,8 @@
 // The keys of the store. Keys and values are bytes that any client may have written.
+import { parts, remember, remembered } from './address.js';
 import { etcd, login, user } from './api.js';
 import { decode, editable, encode, hexDump, keyName, prefixEnd, readable, textOf } from './bytes.js';
-import { bytes, confirm, count, h, notice, search, update } from './dom.js';
+import { bytes, confirm, confirmDiscard, count, h, notice, search, update } from './dom.js';
 import { listFolder } from './folders.js';
 
 const PAGE = 100;
@@ -17,7 +18,7 @@ const OWN_FOLDERS = ['rollcall/', 'rollcall-voters/'];
 /** Reads a key at a revision (0: the current one), at most the first part of its value. */
 async function read(key, revision) {
   const request = new AbortController();
-  const timer = setTimeout(() => request.abort(), 10_000);
+  const timer = setTimeout(() => request.abort(new DOMException('the agent did not respond in time', 'TimeoutError')), 10_000);
   try {
     const response = await etcd('kv/range', { key, revision: String(revision) }, request.signal);
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -76,7 +77,7 @@ export function keysView(shared, parameter) {
   const ownKeys = h('ul', { class: 'keys' });
   const own = h('details', { class: 'own', hidden: true }, h('summary', {}, "Rollcall's own keys"), ownKeys);
   const rest = h('div', { class: 'rest' });
-  const panel = h('div', { class: 'value' });
+  const panel = h('div', { class: 'value', oninput: () => { edited = true; } });
   const columns = h('div', { class: 'columns browser' }, h('div', {}, above, body, rest, own), panel);
   let prefix = parameter;
   /** First keys of the pages up to the current one. */
@@ -87,13 +88,15 @@ export function keysView(shared, parameter) {
   let current;
   let watch = new AbortController();
   let typing;
+  /** Whether the panel has input that is not saved. */
+  let edited = false;
 
   const field = search('Keys that begin with', prefix, text => {
     clearTimeout(typing);
     typing = setTimeout(() => {
       prefix = text;
       pages = [];
-      history.replaceState(null, '', link(prefix));
+      history.replaceState(null, '', location.hash.replace(parts().path, () => link(prefix)));
       load();
     }, INPUT_MS);
   });
@@ -159,7 +162,7 @@ export function keysView(shared, parameter) {
     const whole = keyName(key);
     const name = h('span', {}, (whole.startsWith(within) && whole.slice(within.length)) || whole);
     return h('li', {}, folder === undefined
-      ? h('button', { class: 'plain', 'data-row': true, 'aria-current': String(isSelected), onclick: () => open(key) },
+      ? h('button', { class: 'plain', 'data-row': true, 'aria-current': String(isSelected), onclick: () => leave(() => open(key)) },
         name, h('small', { title: 'revision of the last change' }, `rev ${revision}`))
       : h('a', { href: link(folder), 'data-row': true }, name, h('small', {}, count(keys, 'key'))));
   }
@@ -175,8 +178,16 @@ export function keysView(shared, parameter) {
     return buttons;
   }
 
+  async function leave(next) {
+    if (!edited || await confirmDiscard()) {
+      next();
+    }
+  }
+
   /** Shows a key, at an earlier revision if one is given. */
   async function open(key, revision = 0) {
+    remember({ key: key ?? '' });
+    edited = false;
     selected = key;
     current = undefined;
     columns.classList.toggle('selected', key !== undefined);
@@ -234,6 +245,7 @@ export function keysView(shared, parameter) {
     const area = h('textarea', { 'aria-label': 'Value', rows: 16, spellcheck: 'false' });
     const editor = editable(text);
     area.value = editor.text;
+    edited = false;
     const done = key => { panel.replaceChildren(); open(key); };
     const save = () => {
       const key = kv?.key ?? encode(new TextEncoder().encode(name.value));
@@ -276,17 +288,17 @@ export function keysView(shared, parameter) {
     panel.append(h('p', { class: 'problem', role: 'alert' }, problem));
   }
 
-  open(undefined);
+  open(/^(?:[\w+/]{4})*[\w+/]{2}[\w+/=]{2}$/.test(remembered('key')) ? remembered('key') : undefined);
   load();
   return {
     title: 'Keys',
     element: h('section', {},
       h('div', { class: 'head' }, h('h1', {}, 'Keys'), summary,
-        shared.writes && h('button', { onclick: () => edit(undefined, '') }, 'New key'), field),
+        shared.writes && h('button', { onclick: () => leave(() => edit(undefined, '')) }, 'New key'), field),
       columns),
     back() {
       if (columns.classList.contains('selected')) {
-        open(undefined);
+        leave(() => open(undefined));
       } else if (prefix) {
         location.hash = link(folderAround(prefix.replace(/\/$/, '')));
       }

@@ -5,7 +5,8 @@ import { h, moment } from './dom.js';
 /**
  * @typedef {{ reason: string, user: string, agent: string, since: string, until?: string }} Origin
  * @typedef {{ drain: boolean, weight?: number, tags?: string[], parts: Record<string, Origin> }} Override
- * @typedef {{ service: string, id: string, registeredId?: string, weight: number, tags: string[], override?: Override }} Changeable
+ * @typedef {{ service: string, id: string, registeredId?: string, weight: number, tags: string[], override?: Override,
+ *     warmUp?: { step?: number, fullWeight?: number } }} Changeable
  */
 
 /** @param {{ service: string, id: string }} instance */
@@ -64,7 +65,12 @@ export function drainDialog(instance, warning) {
  * @param {Changeable} instance
  */
 export function undoDialog(instance) {
-  return ask(instance, 'Return to traffic', [], [], (path, reason) => request('POST', path, { drain: false, reason }));
+  return ask(instance, 'Return to traffic', [], [], async (path, reason) => {
+    const after = await request('POST', path, { drain: false, reason });
+    if (after.status === 'draining') {
+      throw new Error(`The instance is still drained (${after.reason ?? 'no reason is given'}). If its agent ${after.agent.id} is in maintenance mode, run "rollcall drain --undo" on that host.`);
+    }
+  });
 }
 
 /**
@@ -85,8 +91,9 @@ export function endDialog(instance) {
  * @returns {Promise<void>} completes when the dialog is closed
  */
 export function changeDialog(instance) {
+  const fullWeight = instance.warmUp?.fullWeight ?? instance.weight;
   const weight = h('input', {
-    name: 'weight', type: 'number', min: 1, max: 65535, value: instance.weight, placeholder: 'that of the owner',
+    name: 'weight', type: 'number', min: 1, max: 65535, value: fullWeight, placeholder: 'that of the owner',
     onfocus: () => weight.select(),
   });
   const tags = h('textarea', { name: 'tags', rows: 3, spellcheck: 'false', autocapitalize: 'off' });
@@ -94,7 +101,7 @@ export function changeDialog(instance) {
   const shownTags = tags.value;
   return askToSet(instance, 'Change', [h('label', {}, 'Weight', weight), h('label', {}, 'Tags, one on each line', tags)], () => {
     const fields = {
-      ...((!weight.value || Number(weight.value) !== instance.weight) && { weight: weight.value ? Number(weight.value) : null }),
+      ...((!weight.value || Number(weight.value) !== fullWeight) && { weight: weight.value ? Number(weight.value) : null }),
       ...(tags.value !== shownTags && { tags: String(tags.value).split('\n').map(tag => tag.trim()).filter(Boolean) }),
     };
     if (Object.keys(fields).length > 0) {
@@ -134,7 +141,18 @@ function askToSet(instance, action, content, fields) {
 function ask(instance, action, above, below, send) {
   const reason = h('input', { name: 'reason', autocomplete: 'off' });
   return formDialog(action, instance.registeredId ?? instance.id, [...above, h('label', {}, 'Reason', reason), ...below],
-    () => send(`${instancePath(instance)}/override`, reason.value.trim()), 'Waiting for the agent of the instance');
+    () => send(`${instancePath(instance)}/override`, reason.value.trim()).catch(unlessSaved), 'Waiting for the agent of the instance');
+}
+
+/**
+ * An agent changes its own instance without a quorum too.
+ *
+ * @param {Error} error
+ */
+function unlessSaved(error) {
+  if (!error.message.includes('has saved the change')) {
+    throw error;
+  }
 }
 
 /**
@@ -169,7 +187,7 @@ export function formDialog(action, subject, content, send, waiting = 'Waiting fo
     }
   }
 
-  const dialog = h('dialog', {},
+  const dialog = h('dialog', { oninput: () => { dialog.dataset.edited = 'true'; } },
     h('h2', {}, `${action}: ${subject}`),
     h('form', { onsubmit: submit },
       content,

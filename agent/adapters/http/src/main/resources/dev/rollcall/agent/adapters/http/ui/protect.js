@@ -4,21 +4,33 @@ import { count, h } from './dom.js';
 import { formDialog } from './override.js';
 import { percent } from './split.js';
 
-/** @typedef {{ service: string, below: number, kept: number }} Protect */
+/** @typedef {{ service: string, below: number, kept: number, healthy: number, critical: number, portOpen: number }} Protect */
+
+/** @param {Protect} rule */
+function whyNone({ below, healthy, critical, portOpen }) {
+  if (100 * healthy >= below * (healthy + critical)) {
+    return `${healthy} of ${healthy + critical} pass`;
+  }
+  return portOpen === 0
+    ? 'the critical instances have never passed, or do not accept connections'
+    : 'another site has usable endpoints';
+}
 
 /**
  * Shows the rule, and how many instances it keeps now.
  *
  * @param {Protect} rule
- * @param {Record<'protect' | 'endProtect', () => void>} actions
+ * @param {Record<'protect' | 'endProtect', () => void>} [actions] none if the user may not change the rules
  */
-export function protectPanel({ below, kept }, actions) {
+export function protectPanel(rule, actions) {
+  const { below, kept, critical } = rule;
   return h('div', { class: kept ? 'alert' : 'traffic' },
     below
       ? h('p', {}, kept > 0 && h('strong', {}, `Traffic goes to ${count(kept, 'critical instance')}. `),
-        `Failing instances are kept while fewer than ${percent(below)} pass their checks.`)
+        `Failing instances are kept while fewer than ${percent(below)} pass their checks.`,
+        kept === 0 && critical > 0 && ` None is kept, because ${whyNone(rule)}.`)
       : h('p', { class: 'summary' }, 'Failing instances get no traffic.'),
-    h('span', { class: 'buttons' },
+    actions && h('span', { class: 'buttons' },
       h('button', { onclick: actions.protect }, below ? 'Change share' : 'Keep failing instances'),
       below > 0 && h('button', { onclick: actions.endProtect }, 'Stop keeping')));
 }

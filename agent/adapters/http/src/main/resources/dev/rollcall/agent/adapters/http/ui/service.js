@@ -1,12 +1,14 @@
 // One service: its instances, their consumers and their history.
+import { remember, remembered } from './address.js';
 import { consumers } from './agents.js';
 import { etcd, get, request } from './api.js';
+import { caller } from './caller.js';
 import { compareNames, confirm, count, h, hasWords, notice, plain, search, showMore, update } from './dom.js';
 import { timeline } from './history.js';
 import { instanceCard } from './instance.js';
 import { changeDialog, drainDialog, endDialog, instancePath, problem, undoDialog } from './override.js';
 import { endProtectDialog, protectDialog, protectPanel } from './protect.js';
-import { instanceSearch } from './services.js';
+import { instanceSearch, listAddress } from './services.js';
 import { failoverPanel } from './sites.js';
 import { drainWarning, endSplitDialog, splitDialog, splitPanel } from './split.js';
 import { STATUSES } from './status.js';
@@ -35,7 +37,7 @@ export function serviceView(shared, name) {
   const body = h('div', { class: 'instances' });
   const rest = h('div', { class: 'rest' });
   const path = `v1/services/${encodeURIComponent(name)}`;
-  const events = timeline(`${path}/history`, { service: name });
+  const events = timeline(`${path}/history`, { service: name, loaded: readTimes });
   /** By instance: whether it is open, its fetched outputs and the state of its last request. */
   const states = new Map();
   let instances;
@@ -50,7 +52,11 @@ export function serviceView(shared, name) {
   let leases = new Map();
   let readingLeases;
   let needsLogin = false;
-  let query = instanceSearch(shared.services.get(name) ?? { name });
+  /** What the user may change. Where the agent cannot tell, the buttons stay. */
+  let may = { instances: !shared.limited, rules: !shared.limited };
+  /** The events that say since when the instances have their status, newest first. */
+  let history = [];
+  let query = remembered('q') || instanceSearch(shared.services.get(name) ?? { name });
   let limit = PAGE;
   let failure;
   let loading = false;
@@ -59,9 +65,31 @@ export function serviceView(shared, name) {
 
   const field = search('Search instances', query, text => {
     query = text;
+    remember({ q: query });
     limit = PAGE;
     draw();
   });
+
+  async function readPermissions() {
+    const { services, rules: ruled } = await caller([name]).catch(() => ({ services: [name], rules: [name] }));
+    may = { instances: services.length > 0, rules: ruled.length > 0 };
+    draw();
+  }
+
+  /** Returns when an instance that does not pass got its status. */
+  function since({ id, status }) {
+    const last = history.find(event => event.instance === id && event.event !== 'changed');
+    return status !== 'passing' && last && [status, 'registered', 'expired'].includes(last.event) ? last.time : undefined;
+  }
+
+  /** The first page of the timeline may not reach back far enough. */
+  async function readTimes(latest, hasMore) {
+    history = latest;
+    if (hasMore && (!instances || instances.some(instance => instance.status !== 'passing' && !since(instance)))) {
+      history = await get(`${path}/history?limit=1000`).then(page => page.events, () => latest);
+    }
+    draw();
+  }
 
   /** Reads the instances. A change in the meantime causes another read afterwards. */
   async function load() {
@@ -78,7 +106,7 @@ export function serviceView(shared, name) {
         get(`${path}?all=true`), get('v1/agent'), get(`${path}/split`), get(`${path}/failover`), get(`${path}/protect`)]);
       if (service.service !== name && !closed) {
         // The address has the registered name, but keys and events have the label.
-        location.replace(`#/services/${service.service}`);
+        location.replace(`#/services/${service.service}${query && `?q=${encodeURIComponent(query)}`}`);
         return;
       }
       heading.textContent = plain(service.name ?? name);
@@ -145,8 +173,9 @@ export function serviceView(shared, name) {
       ...(whyEmpty && instances.length ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'No endpoints: '), `${whyEmpty}.`))] : []),
       ...(failure ? [h('div', { class: 'alert' }, h('p', {}, h('strong', {}, 'The instances may be outdated: '), failure.message))] : []));
     update(rule, [failover], () => 'failover', failoverPanel);
-    update(split, [rules], () => 'split', shown => splitPanel(shown, actions));
-    update(keeping, [protect], () => 'protect', shown => protectPanel(shown, actions));
+    const ofRules = may.rules ? actions : undefined;
+    update(split, [{ rules, may }], () => 'split', () => splitPanel(rules, ofRules));
+    update(keeping, [{ protect, may }], () => 'protect', () => protectPanel(protect, ofRules));
     update(body, found.slice(0, limit).map(describe), card => card.instance.id, card => instanceCard(card, isCopy(card.instance) ? undefined : actions));
     rest.replaceChildren(...(found.length
       ? showMore(found.length, limit, () => { limit += PAGE; draw(); })
@@ -168,6 +197,9 @@ export function serviceView(shared, name) {
       outputs: fetched?.of === checkState(instance) ? fetched : local && { checks: local.checks },
       lease: local?.leaseId ?? leases.get(instance.id),
       needsLogin,
+      // The record of a suspect is gone.
+      writable: may.instances && instance.status !== 'suspect',
+      since: since(instance),
       open,
       busy,
       error,
@@ -208,7 +240,7 @@ export function serviceView(shared, name) {
     return h('div', { class: 'alert' },
       h('p', {}, h('strong', {}, `${count(suspects, 'instance')} lost at once. `),
         'They may still run, so they stay in the endpoint lists for up to 10 minutes.'),
-      h('button', { onclick: confirmLoss }, 'Remove them'));
+      may.instances && h('button', { onclick: confirmLoss }, 'Remove them'));
   }
 
   async function confirmLoss() {
@@ -231,6 +263,8 @@ export function serviceView(shared, name) {
     }
   }, RETRY_MS);
 
+  remember({ q: query });
+  readPermissions();
   load();
   return {
     key: name,
@@ -239,7 +273,7 @@ export function serviceView(shared, name) {
     },
     element: h('section', {},
       h('div', { class: 'head' },
-        h('h1', {}, h('a', { href: '#/services' }, 'Services'), h('span', { class: 'slash' }, '/'), heading), summary, field),
+        h('h1', {}, h('a', { href: listAddress() }, 'Services'), h('span', { class: 'slash' }, '/'), heading), summary, field),
       consumers(name),
       warning,
       refusal,
@@ -253,7 +287,7 @@ export function serviceView(shared, name) {
       }
     },
     back() {
-      location.hash = '#/services';
+      location.hash = listAddress();
     },
     close() {
       closed = true;

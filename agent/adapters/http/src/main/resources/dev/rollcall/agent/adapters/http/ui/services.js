@@ -1,6 +1,8 @@
 // The list of services.
+import { remember, remembered } from './address.js';
 import { get } from './api.js';
-import { chips, compareNames, count, h, hasWords, notice, search, showMore, update } from './dom.js';
+import { findOwn } from './caller.js';
+import { chips, compareNames, count, h, hasWords, moment, notice, search, showMore, update } from './dom.js';
 import { percent } from './split.js';
 import { STATUSES, doubtText } from './status.js';
 
@@ -11,11 +13,13 @@ const INPUT_MS = 250;
 /** While services change, the search is repeated at this interval. */
 const SEARCH_AGAIN_MS = 3_000;
 const RULES_MS = 10_000;
+/** Agents record the end of an instance within this time. */
+const RECORDED_MS = 1_500;
 
 const COLUMNS = STATUSES.filter(status => status !== 'passing');
 
 /** What the user has typed and selected in the list, kept while a service is open. */
-const list = { query: '', filter: '', limit: PAGE };
+const list = { query: '', filter: '', mine: false, limit: PAGE, address: '#/services' };
 /** The agent's response to a search: the number of matching instances by service, or an error. */
 let matches = { query: '', counts: new Map(), error: undefined };
 
@@ -63,9 +67,10 @@ function serviceRow({ service, matching }) {
     }));
 }
 
-/** Names the rules of a service without instances. */
-function dormantRow({ name, split = {}, protectBelow, failover, rulesProblem }) {
-  const rules = [...Object.entries(split).map(([tag, share]) => `split: ${tag} ${percent(share)}`),
+/** Names the end and the rules of a service without instances. */
+function dormantRow({ name, split = {}, protectBelow, failover, rulesProblem, expired }) {
+  const rules = [expired && `its last instance expired at ${moment(expired)}`,
+    ...Object.entries(split).map(([tag, share]) => `split: ${tag} ${percent(share)}`),
     protectBelow && `keeps failing instances below ${percent(protectBelow)}`,
     failover && (failover.to.length ? `fails over to ${failover.to.join(', ')}` : 'no failover'),
     rulesProblem && 'rules ignored'];
@@ -85,13 +90,30 @@ export function instanceSearch(service) {
   return matches.query === list.query && matches.counts.has(service.name) && !isNamed(service) ? list.query : '';
 }
 
+/** Returns the address of the list as the user has left it. */
+export function listAddress() {
+  return list.address;
+}
+
 export function servicesView(shared) {
+  Object.assign(list, { query: remembered('q'), filter: remembered('status'), mine: remembered('mine') === 'true' });
+  /** Whether the user may change a service, by its name. */
+  const own = new Map();
+  let findingOwn = false;
+  const mine = h('button', {
+    class: 'chip',
+    onclick: () => {
+      list.mine = !list.mine;
+      draw();
+    },
+  }, 'only my services');
   const summary = h('p', { class: 'summary' });
   const filters = chips(status => {
     list.filter = status;
     list.limit = PAGE;
     draw();
   });
+  const filterRow = h('div', { class: 'filter-row' }, filters.element, mine);
   const message = h('div');
   const body = h('tbody');
   const table = h('table', { class: 'services' },
@@ -104,7 +126,7 @@ export function servicesView(shared) {
   const rest = h('div', { class: 'rest' });
   const dormantBody = h('tbody');
   const dormant = h('table', { class: 'services dormant', hidden: true },
-    h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'without instances'), h('th', { scope: 'col' }, 'rules for its next instances'))),
+    h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'without instances'), h('th', { scope: 'col' }, 'end, and rules for its next instances'))),
     dormantBody);
   const field = search('Name, tag, zone, address, metadata', list.query, text => {
     list.query = text.trim();
@@ -117,18 +139,42 @@ export function servicesView(shared) {
   /** All services in the order of the list. */
   let all = [];
   let timer;
+  let closed = false;
   let lastSearch;
   /** Whether services have changed since the last search began. */
   let outdated = false;
 
   /** The services that have rules. No event reports those without instances, so they are read at intervals. */
   let ruled = [];
+  /** By service, when its last instance has expired, within the last hour. */
+  let expired = new Map();
+  let recordedTimer;
   const rulesTimer = setInterval(() => document.hidden || readRules(), RULES_MS);
 
   async function readRules() {
     // The banner of the page reports a lost connection.
     ruled = await get('v1/services?rules=true').then(response => response.services, () => ruled);
     draw();
+    expired = await get('v1/history?since=1h&limit=1000').then(({ events }) => {
+      const last = new Map(events.filter(event => event.instance).reverse().map(event => [event.service, event]));
+      return new Map([...last].filter(([, event]) => event.event === 'expired').map(([name, event]) => [name, event.time]));
+    }, () => expired);
+    draw();
+  }
+
+  /** Starts to ask the agent about new names. */
+  function selectOwn(services) {
+    if (!list.mine) {
+      return services;
+    }
+    if (!findingOwn && services.some(service => !own.has(service.name))) {
+      findingOwn = true;
+      findOwn(services.map(service => service.name), own).then(() => {
+        findingOwn = false;
+        draw();
+      }, () => { findingOwn = false; });
+    }
+    return services.filter(service => own.get(service.name));
   }
 
   /** Asks the agent, because the page has no instances. The agent asks a voter if it holds only some services. */
@@ -156,11 +202,18 @@ export function servicesView(shared) {
     }
   }
 
-  function changed() {
+  function changed(names) {
+    if ([...names].some(name => !shared.services.has(name))) {
+      recordedTimer ??= setTimeout(() => {
+        recordedTimer = undefined;
+        readRules();
+      }, RECORDED_MS);
+    }
     all = [...shared.services.values()].sort((a, b) => rank(a) - rank(b) || compareNames(shownName(a), shownName(b)));
     const total = number => all.reduce((sum, service) => sum + number(service), 0);
     const instances = total(service => service.instances);
-    filters.element.hidden = instances === 0;
+    filterRow.hidden = instances === 0;
+    mine.hidden = !shared.limited && !list.mine;
     summary.textContent = instances > 0
       ? `${total(service => service.statuses.passing ?? 0).toLocaleString('en')} of ${count(instances, 'instance')} passing`
       : '';
@@ -170,8 +223,14 @@ export function servicesView(shared) {
   }
 
   function draw() {
+    if (closed) {
+      return;
+    }
+    remember({ q: list.query, status: list.filter, mine: list.mine ? 'true' : '' });
+    list.address = location.hash;
+    mine.setAttribute('aria-pressed', String(list.mine));
     // Until the response arrives, the previous one stays, so that the list does not empty with each key.
-    const searched = all.filter(service => isNamed(service) || matches.counts.has(service.name));
+    const searched = selectOwn(all).filter(service => isNamed(service) || matches.counts.has(service.name));
     const having = status => searched.filter(service => !status || service.statuses[status]);
     filters.show(['', ...COLUMNS].map(status => [status, having(status).length]), list.filter);
     const found = having(list.filter);
@@ -179,7 +238,11 @@ export function servicesView(shared) {
       service, matching: !isNamed(service) && matches.counts.get(service.name),
     })), ({ service }) => service.name, serviceRow);
     table.hidden = found.length === 0;
-    const waiting = ruled.filter(service => shared.loaded && !list.filter && !shared.services.has(service.name) && isNamed(service));
+    const known = new Map(ruled.map(service => [service.name, service]));
+    expired.forEach((time, name) => known.set(name, { name, ...known.get(name), expired: time }));
+    const waiting = selectOwn([...known.values()])
+      .filter(service => shared.loaded && !list.filter && !shared.services.has(service.name) && isNamed(service))
+      .sort((a, b) => Number(!a.expired) - Number(!b.expired));
     update(dormantBody, waiting.slice(0, list.limit), service => service.name, dormantRow);
     dormant.hidden = waiting.length === 0;
     message.replaceChildren(...(matches.error && matches.query === list.query
@@ -202,7 +265,7 @@ export function servicesView(shared) {
   return {
     title: 'Services',
     element: h('section', {},
-      h('div', { class: 'head' }, h('h1', {}, 'Services'), summary, field), filters.element, message, table, rest, dormant),
+      h('div', { class: 'head' }, h('h1', {}, 'Services'), summary, field), filterRow, message, table, rest, dormant),
     changed,
     /** Selects the service that was open before. */
     opened(last) {
@@ -211,7 +274,9 @@ export function servicesView(shared) {
       link?.scrollIntoView({ block: 'center' });
     },
     close() {
+      closed = true;
       clearTimeout(timer);
+      clearTimeout(recordedTimer);
       clearInterval(rulesTimer);
       lastSearch = undefined;
     },

@@ -1,4 +1,5 @@
 // The links to other sites, the rules of failover, and the copies of a site's instances.
+import { remember, remembered } from './address.js';
 import { get } from './api.js';
 import { count, h, hasWords, notice, search, showMore, update } from './dom.js';
 import { instanceCard } from './instance.js';
@@ -114,7 +115,7 @@ function copies(site, service) {
     h('a', { href: `#/sites/${site}/${one.name}`, 'data-row': true }, one.registeredName ?? one.name), String(one.endpoints), String(one.instances)]);
   /** @type {(Service & import('./instance.js').Instance)[]} */
   let items = [];
-  let query = '';
+  let query = remembered('q');
   let limit = PAGE;
 
   function draw() {
@@ -129,7 +130,11 @@ function copies(site, service) {
   }
 
   return {
-    head: [summary, search(service ? 'Id, address, status, tag' : 'Name, tag', '', (/** @type {string} */ text) => { query = text; draw(); })],
+    head: [summary, search(service ? 'Id, address, status, tag' : 'Name, tag', query, (/** @type {string} */ text) => {
+      query = text;
+      remember({ q: query });
+      draw();
+    })],
     body: [warning, services.element, cards, rest],
     /** @param {Sites} sites */
     async show(sites) {

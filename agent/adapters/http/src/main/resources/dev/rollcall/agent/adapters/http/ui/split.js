@@ -18,13 +18,13 @@ export function percent(share) {
  * Shows the parts of a split with their actual shares.
  *
  * @param {Rules} rules
- * @param {Record<'split' | 'endSplit', () => void>} actions
+ * @param {Record<'split' | 'endSplit', () => void>} [actions] none if the user may not change the rules
  */
 export function splitPanel({ parts, warnings = [], rulesProblem }, actions) {
   const isSplit = parts.some(part => part.tag);
   return h('div', { class: 'traffic' },
     isSplit ? h('dl', {}, parts.map(partItem)) : h('p', { class: 'summary' }, 'Traffic follows the weights.'),
-    h('span', { class: 'buttons' },
+    actions && h('span', { class: 'buttons' },
       h('button', { onclick: actions.split }, isSplit ? 'Change split' : 'Split traffic'),
       (isSplit || rulesProblem) && h('button', { onclick: actions.endSplit }, 'End split')),
     rulesProblem && h('p', { class: 'problem' }, `The stored rules are ignored: ${rulesProblem}`),

@@ -73,6 +73,18 @@ final class Browser implements AutoCloseable {
         });
     }
 
+    void resize(int width, int height) throws IOException, InterruptedException {
+        JsonObject metrics = JsonObject.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false);
+        call(
+                "POST",
+                session + "/goog/cdp/execute",
+                JsonObject.of("cmd", "Emulation.setDeviceMetricsOverride", "params", metrics));
+    }
+
+    void reload() throws IOException, InterruptedException {
+        call("POST", session + "/refresh", new JsonObject());
+    }
+
     /** Types into an element. */
     void type(String xpath, String text) throws IOException, InterruptedException {
         call("POST", element(xpath) + "/value", new JsonObject().put("text", text));

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,6 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 class WebPageIT {
     /** Would be bold, and not visible as text, if the page used it as HTML. */
     private static final String MARKUP = "<b>7</b>";
+
+    /** Source: W3C WebDriver, keyboard actions. */
+    private static final String ESCAPE = "\uE00C";
 
     private final List<Integer> ports = TestCluster.ports(3);
 
@@ -126,7 +130,7 @@ class WebPageIT {
             Await.until(
                     "the list is open",
                     () -> Boolean.TRUE.equals(browser.run("return !!document.querySelector('table.services')")));
-            browser.type("//input[@type='search']", "\b\border_s");
+            browser.type("//input[@type='search']", "order_s");
             awaitText(browser, "Order_Service");
             browser.open(address + "/ui/#/services/order_service");
             awaitText(browser, "First.1");
@@ -352,6 +356,202 @@ class WebPageIT {
             awaitText(browser, "the link to west is up");
             awaitText(browser, "fails over to west");
         }
+    }
+
+    @Test
+    void keepsSearchesInTheAddressAndAsksBeforeInputIsLost(@TempDir Path directory) throws Exception {
+        try (DnsAgent agent = new DnsAgent(directory, Map.of("ROLLCALL_UI_WRITES", "true"));
+                Browser browser = new Browser()) {
+            String address = "http://127.0.0.1:" + agent.clientPort();
+            for (String version : List.of("7", "70")) {
+                agent.put(DnsAgent.instance("app" + version, "a", "127.0.0.1", 80)
+                        .put("status", "warning")
+                        .put("meta", JsonObject.of("version", version)));
+            }
+            put(address, "config/limit", "ten");
+            browser.open(address);
+            awaitText(browser, "app70");
+            browser.type("//input[@type='search']", "version=7");
+            browser.click("//button[starts-with(.,'warning')]");
+            browser.reload();
+            awaitText(browser, "1 instance found");
+            assertFalse(browser.text().contains("app70"));
+            assertEquals("warning1", browser.run("return document.querySelector('[aria-pressed=true]').textContent"));
+
+            browser.click("//a[.='app7']");
+            awaitText(browser, "0 of 1 passing");
+            browser.click("//button[.='Drain']");
+            browser.type("//input[@name='reason']", "typed" + ESCAPE);
+            awaitText(browser, "Discard your changes?");
+            browser.click("(//dialog//button[.='Cancel'])[last()]");
+            assertEquals("typed", browser.run("return document.querySelector('dialog input').value"));
+            browser.run("history.back()");
+            awaitScript(browser, "!document.querySelector('dialog') && location.hash.includes('status=warning')");
+
+            browser.open(address + "/ui/#/keys/config%2F");
+            awaitText(browser, "rev ");
+            browser.click("//button[span='limit']");
+            browser.reload();
+            awaitText(browser, "Version");
+            browser.click("//button[.='Edit']");
+            browser.type("//textarea", "!" + ESCAPE);
+            browser.type("//body", ESCAPE);
+            submit(browser, "Cancel");
+            assertEquals("ten!", browser.run("return document.querySelector('textarea').value"));
+        }
+    }
+
+    @Test
+    void explainsInstancesAndFitsAPhone(@TempDir Path directory) throws Exception {
+        try (DnsAgent agent = new DnsAgent(directory, Map.of());
+                Browser browser = new Browser()) {
+            int port = agent.clientPort();
+            String address = "http://127.0.0.1:" + port;
+            String web = "web" + "x".repeat(60);
+            Callers callers = new Callers(null);
+            Consumer<String> send = request -> assertEquals(
+                    200, callers.send(Callers.Who.LOCAL, port, request).statusCode(), request);
+            send.accept("POST /v3/lease/grant {\"ID\":7,\"TTL\":600}");
+            agent.put(web, "failing", "127.0.0.1", 80, "t".repeat(60));
+            Await.until(
+                    "the history has begun",
+                    () -> new AgentMonitor(port).get("/v1/history").body().contains("failing"));
+            agent.put(DnsAgent.instance(web, "failing", "127.0.0.1", 80).put("status", "critical"));
+            send.accept("PUT /v1/services/" + web + "/protect {\"below\":90}");
+            send.accept("PUT /v1/services/" + web + "/instances/warm {\"port\":80,\"warmUp\":\"1h\",\"checks\":[]}");
+            send.accept("POST /v3/kv/put "
+                    + JsonObject.of("key", base64("rollcall/instances/lonely/l1"), "lease", 7)
+                            .put(
+                                    "value",
+                                    base64(DnsAgent.instance("lonely", "l1", "127.0.0.1", 1)
+                                            .encode())));
+            for (int i = 0; i < 60; i++) {
+                agent.put("noise", "n" + i, "127.0.0.1", 80);
+            }
+            browser.resize(360, 700);
+            browser.open(address + "/ui/#/services/" + web);
+            awaitText(browser, "warming up to 100, step 1 of 5");
+            awaitText(browser, "None is kept, because the critical instances have never passed");
+            awaitScript(browser, "document.querySelector('article.critical header').innerText.includes('since')");
+            browser.click("//article[.//h2='warm']//button[.='Weight and tags']");
+            assertEquals("100", browser.run("return document.querySelector('[name=weight]').value"));
+            submit(browser, "Cancel");
+
+            send.accept("PUT /v1/agent/maintenance?enable=true");
+            awaitText(browser, "Return to traffic");
+            browser.click("//button[.='Return to traffic']");
+            browser.click("//dialog//button[.='Return to traffic']");
+            awaitText(browser, "The instance is still drained");
+
+            send.accept("POST /v3/lease/revoke {\"ID\":7}");
+            Map<String, String> views = Map.of(
+                    "history?q=failing",
+                    "registered",
+                    "services",
+                    "its last instance expired",
+                    "services/" + web,
+                    "No endpoints",
+                    "agents",
+                    "1 alive",
+                    "members",
+                    "Leader",
+                    "keys/rollcall%2Finstances%2F",
+                    web,
+                    "sites",
+                    "No links");
+            for (var view : views.entrySet()) {
+                browser.open(address + "/ui/#/" + view.getKey());
+                awaitText(browser, view.getValue());
+                assertEquals(
+                        0,
+                        browser.run(
+                                "return document.documentElement.scrollWidth - document.documentElement.clientWidth"),
+                        view.getKey());
+            }
+        }
+    }
+
+    @Test
+    void showsAKilledVoterAndDrainsWithoutAQuorum(@TempDir Path directory) throws Exception {
+        List<Integer> more = TestCluster.ports(3);
+        String address = "http://127.0.0.1:" + ports.get(0);
+        String cluster =
+                "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1) + ",n2=http://127.0.0.1:" + more.get(1);
+        try (AgentProcess first = agent(directory, "n1", address, cluster, "--data-dir=" + directory.resolve("n1"));
+                AgentProcess second = agent(
+                        directory,
+                        "n2",
+                        "http://127.0.0.1:" + more.get(0),
+                        cluster,
+                        "--data-dir=" + directory.resolve("n2"));
+                Browser browser = new Browser()) {
+            first.start();
+            second.start();
+            new AgentMonitor(ports.get(0)).awaitReady();
+            browser.open(address + "/ui/#/agents");
+            awaitText(browser, "2 alive");
+            second.kill();
+            awaitText(browser, "1 alive, 1 unreachable");
+
+            browser.open(address + "/ui/#/services/web?q=web-n1");
+            awaitText(browser, "Drain");
+            browser.click("//button[.='Drain']");
+            submit(browser, "Drain");
+            awaitText(browser, "Return to traffic");
+            browser.click("//button[.='Keep failing instances']");
+            browser.click("//dialog//button[.='Keep failing instances']");
+            awaitText(browser, "as during the election of a leader");
+        }
+    }
+
+    @Test
+    void offersATeamOnlyWhatItMayChange(@TempDir Path directory) throws Exception {
+        int port = ports.get(0);
+        String address = "http://127.0.0.1:" + port;
+        Callers callers = new Callers(null);
+        try (AgentProcess voter = agent(
+                        directory,
+                        "n1",
+                        address,
+                        "--initial-cluster=n1=http://127.0.0.1:" + ports.get(1),
+                        "--data-dir=" + directory.resolve("n1"));
+                Browser browser = new Browser()) {
+            voter.start();
+            new AgentMonitor(port).awaitReady();
+            callers.send(Callers.Who.LOCAL, port, Callers.register("foreign", "f1"));
+            callers.send(Callers.Who.LOCAL, port, Callers.register("ruled", "r1"));
+            callers.addUser(Callers.Who.LOCAL, port, "alice", "READWRITE", "rollcall/instances/web/");
+            callers.ok(port, "auth", "grant-rules", "ruled", "--for=alice", "--endpoints=" + address);
+            callers.ok(port, "auth", "init", "--endpoints=" + address, "--directory=" + directory.resolve("passwords"));
+            browser.open(address);
+            awaitText(browser, "read-only");
+            browser.click("//button[.='Log in']");
+            browser.type("//dialog//input[@autocomplete='username']", "alice");
+            browser.type("//dialog//input[@type='password']", "alice");
+            submit(browser, "Log in");
+            awaitText(browser, "foreign");
+            browser.click("//button[.='only my services']");
+            awaitScript(
+                    browser,
+                    "[...document.querySelectorAll('[data-row]')].map(a => a.innerText).join() === 'ruled,web'");
+
+            String buttons = "[...document.querySelectorAll('.buttons button')].map(b => b.innerText).join()";
+            Map<String, String> offered = Map.of(
+                    "foreign", "",
+                    "ruled", "Split traffic,Keep failing instances",
+                    "web", "Split traffic,Keep failing instances,Weight and tags,Drain");
+            for (var service : offered.entrySet()) {
+                browser.open(address + "/ui/#/services/" + service.getKey());
+                awaitScript(
+                        browser,
+                        "document.title.startsWith('" + service.getKey() + "') && !!document.querySelector('article')");
+                awaitScript(browser, buttons + " === '" + service.getValue() + "'");
+            }
+        }
+    }
+
+    private static void awaitScript(Browser browser, String condition) {
+        Await.until(condition, () -> Boolean.TRUE.equals(browser.run("return " + condition)));
     }
 
     /** Returns the text of the page with the dialog of the first instance, and cancels that. */
