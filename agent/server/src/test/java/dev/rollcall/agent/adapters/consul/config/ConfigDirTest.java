@@ -101,6 +101,8 @@ class ConfigDirTest {
                 Map.entry("a.json", "{\"service\": " + REQUEST + "}"),
                 Map.entry("a.json", "{\"Services\": [" + REQUEST + "], \"checks\": [], \"check\": null}"),
                 Map.entry("a.hcl", "{\"service\": [" + REQUEST + "]}"),
+                Map.entry("a.hcl", "{\"service\": [" + REQUEST + ",],}"),
+                Map.entry("a.hcl", "{\"checks\": []\n\"service\": " + REQUEST + "}"),
                 Map.entry("a.hcl", HCL),
                 Map.entry("a.hcl", HCL.replace("service {", "services {")),
                 Map.entry("a.hcl", HCL.replace("service {", "services = [{") + "]"))) {

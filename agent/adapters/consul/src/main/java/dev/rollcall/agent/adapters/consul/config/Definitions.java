@@ -41,11 +41,9 @@ final class Definitions {
 
     /** Adds the next file. */
     void read(Path file, String text) throws ConfigException {
-        // The parser of HCL takes JSON too.
-        boolean json = file.toString().endsWith(".json") || text.stripLeading().startsWith("{");
         List<ConfigField> settings = new ArrayList<>();
         List<ConfigField> single = new ArrayList<>();
-        for (ConfigField field : json ? JsonFile.parse(file, text) : HclFile.parse(file, text)) {
+        for (ConfigField field : parse(file, text)) {
             switch (field.key()) {
                 case "services", "checks" -> add(field);
                 case "service", "check" -> single.add(field);
@@ -65,6 +63,16 @@ final class Definitions {
             add(field);
         }
         warnings.addAll(AgentSettings.warnings(settings));
+    }
+
+    /** Consul's parser of HCL takes JSON too, and does not insist on its commas. */
+    private static List<ConfigField> parse(Path file, String text) throws ConfigException {
+        if (file.toString().endsWith(".json")) {
+            return JsonFile.parse(file, text);
+        }
+        return text.stripLeading().startsWith("{")
+                ? JsonFile.parse(file, JsonFile.withCommas(text))
+                : HclFile.parse(file, text);
     }
 
     private void add(ConfigField field) throws ConfigException {

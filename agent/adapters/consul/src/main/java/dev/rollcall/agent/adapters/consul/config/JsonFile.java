@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Parses a JSON file into fields with their lines. As in Consul, null is the same as a missing field. */
 record JsonFile(Path file, JsonParser parser) {
@@ -23,6 +25,26 @@ record JsonFile(Path file, JsonParser parser) {
             .build();
     private static final JsonFactory FACTORY =
             JsonFactory.builder().streamReadConstraints(LIMITS).build();
+
+    private static final Pattern TOKEN = Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"?|[\\w.+-]++|\\S");
+
+    /** Returns a text with one comma between any two items, and none elsewhere. Its lines stay. */
+    static String withCommas(String text) {
+        StringBuilder mended = new StringBuilder();
+        Matcher token = TOKEN.matcher(text);
+        boolean afterItem = false;
+        int end = 0;
+        while (token.find()) {
+            mended.append(text, end, token.start());
+            end = token.end();
+            char first = text.charAt(token.start());
+            if (first != ',') {
+                mended.append(afterItem && "]}:".indexOf(first) < 0 ? "," : "").append(token.group());
+                afterItem = "[{:".indexOf(first) < 0;
+            }
+        }
+        return mended.toString();
+    }
 
     static List<ConfigField> parse(Path file, String text) throws ConfigException {
         try (JsonParser parser = FACTORY.createParser(text)) {
