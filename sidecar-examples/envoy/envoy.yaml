@@ -49,7 +49,8 @@ static_resources:
                       domains: ["*"]
                       # A request that was not sent goes on to other endpoints: two in this zone, the other zones and the standby.
                       # With "reset" in retry_on, one request could crash six instances.
-                      # Envoy keeps 1 MiB of a request for that. A larger body can fail at a dead instance.
+                      # Envoy keeps 16 MiB of a request for that. A larger body can fail at a dead instance.
+                      request_body_buffer_limit: 16777216
                       retry_policy:
                         retry_on: connect-failure,refused-stream,reset-before-request
                         num_retries: 5

@@ -141,7 +141,8 @@ final class XdsCommand {
                   "http_protocol_options": {"accept_http_10": true},
                   "upgrade_configs": [{"upgrade_type": "websocket"}],
                   "route_config": {"request_headers_to_remove": ["x-rollcall-cluster"],
-                    "virtual_hosts": [{"name": "all", "domains": ["*"], "routes": [{"match": {"prefix": "/"}, "route": ROUTE}]}]},
+                    "virtual_hosts": [{"name": "all", "domains": ["*"], "request_body_buffer_limit": 16777216,
+                      "routes": [{"match": {"prefix": "/"}, "route": ROUTE}]}]},
                   "http_filters": [
                     {"name": "lua", "typed_config": {"@type": "TYPES.http.lua.v3.Lua",
                       "default_source_code": {"inline_string": "function envoy_on_request(request)\\n\

@@ -26,6 +26,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -203,6 +204,24 @@ class GatewayFilesIT {
         startWithBothInstances(file);
         assertTrue(statuses(1, "GET /web/fail").get(0) >= 502);
         assertTrue(Set.of(1, 2).contains(executions.get()), executions + " executions");
+    }
+
+    @ParameterizedTest
+    @MethodSource("envoyFiles")
+    void envoyTakesALargePostPastASilentHost(String file) throws Exception {
+        Instance silent = instance(4, SUCCEED);
+        instance(5, request -> request.body().onSuccess(body -> SUCCEED.handle(request)));
+        startWithBothInstances(file);
+        silent.stop();
+        // The kernel drops the handshakes that exceed the backlog.
+        resources.push(new ServerSocket(agent.clientPort(), 1, InetAddress.getByName(silent.address())));
+        for (int i = 0; i < 2; i++) {
+            resources.push(new Socket(silent.address(), agent.clientPort()));
+        }
+        String body = "x".repeat(10 << 20);
+        for (int i = 0; i < 4; i++) {
+            assertEquals(205, status(request("POST /web/ HTTP/1.1", HOST, "Content-Length: " + body.length()) + body));
+        }
     }
 
     /** nginx tries only two servers in a round. */
