@@ -239,6 +239,48 @@ class ServiceAccountIT {
         }
     }
 
+    @Test
+    void theManualRecoversFromAFullStoreAndALostQuorum() throws Exception {
+        kubernetes.install("rollcall", yaml("environment: {ROLLCALL_QUOTA_BACKEND_BYTES: '2000000'}"));
+        createVoters(3);
+        startVoters();
+        Pod survivor = voters.get(2);
+        String large = "x".repeat(100_000);
+        List<String> put = new ArrayList<>(List.of("sh", "-c", "\"$@\" 2>&1 || true", "sh"));
+        put.addAll(survivor.agent.exec("kv", "put", "large", large));
+        Await.until("the store is full", 180, () -> Program.run(0, put).contains("space exceeded"));
+        survivor.rollcall(0, "kv", "del", "large");
+        for (Pod voter : List.of(survivor, voters.get(1), voters.get(0))) {
+            voter.process.close();
+            voter.agent.variables.put("ROLLCALL_AUTO_COMPACTION_RETENTION", "1m");
+            voter.start().awaitReady();
+        }
+        Await.until(
+                "the alarm ends",
+                240,
+                () -> curl(survivor.ports.get(2), "/health").endsWith("200"));
+        survivor.rollcall(0, "kv", "put", "content", "saved");
+
+        for (Pod lost : voters.subList(0, 2)) {
+            lost.process.close();
+            Files.move(lost.root.resolve("data/rollcall"), directory.resolve("lost-" + lost.root.getFileName()));
+            lost.start();
+        }
+        Await.until(
+                "the quorum is lost",
+                () -> !curl(survivor.ports.get(2), "/readyz").endsWith("200"));
+        Path backup = directory.resolve("backup.db");
+        survivor.rollcall(0, "snapshot", "save", "" + backup);
+        kubernetes.install("rollcall", JsonObject.of("backups", JsonObject.of("restore", "" + backup)));
+        List<JsonObject> jobs = objects(kubernetes.get("/apis/batch/v1/namespaces/default/jobs"), "items");
+        voters.forEach(voter -> voter.process.close());
+        for (int voter = 0; voter < 3; voter++) {
+            restore(jobs, voter, 0);
+        }
+        startVoters();
+        assertContains("saved", voters.get(0).rollcall(0, "kv", "get", "content"));
+    }
+
     private void restore(List<JsonObject> jobs, int number, int exitCode) throws Exception {
         Pod voter = voters.get(number);
         JsonObject job =
