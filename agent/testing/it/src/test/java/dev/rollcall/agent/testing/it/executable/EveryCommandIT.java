@@ -100,6 +100,8 @@ class EveryCommandIT {
         prints("--agent-user web", "auth grant-service", "web --directory=DIR");
         prints("\"grants\"", "auth grant-service", "web team-* --json --directory=DIR");
         prints("--user rollcall-sync", "auth grant-sync", "web --directory=DIR");
+        prints("may change the rules", "auth grant-rules", "web --for=release --directory=DIR");
+        prints("may read all", "auth grant-read", "ci --directory=DIR");
         prints("may read and write", "auth grant-keys", "own.rpc/ --for=keys --directory=DIR");
         environment.put(
                 "ROLLCALL_USER",
@@ -168,6 +170,11 @@ class EveryCommandIT {
         prints("10%", "split", "web canary=10 --force");
         prints("no split", "split", "web --reset");
         prints("50%", "protect", "web --below=50%");
+        prints("below: 50", "dump", "");
+        prints("defaultFailover", "dump", "--schema");
+        Files.writeString(directory.resolve("settings.yaml"), "services: {web: {protect: {below: 60}}}");
+        prints("1 changed", "apply", "-f DIR/settings.yaml --owner=test");
+        prints("no changes", "diff", "-f DIR/settings.yaml");
         prints("keeps no failing", "protect", "web --off");
         prints("go-zero", "adopt", "own.rpc/ --format=go-zero");
         prints("kratos", "publish", "web --format=kratos");

@@ -176,7 +176,8 @@ public final class LanHost {
         return new AgentProcess.Result(process.waitFor(), output);
     }
 
-    private String[] command(String... words) {
+    /** Returns the words that run a command of Rollcall. */
+    public String[] command(String... words) {
         return concat(AgentProcess.rollcall(jar), words).toArray(String[]::new);
     }
 
