@@ -1,6 +1,6 @@
 package dev.rollcall.agent.cli;
 
-import dev.rollcall.agent.cli.settings.Schema;
+import dev.rollcall.agent.cli.settings.FileSchema;
 import dev.rollcall.agent.cli.settings.SettingsText;
 import dev.rollcall.registry.model.Setting;
 import java.util.List;
@@ -21,7 +21,7 @@ final class DumpCommand extends SettingsCommand {
     @Override
     int execute() {
         if (schema) {
-            out().print(Schema.text());
+            out().print(FileSchema.text());
             return 0;
         }
         ClusterSettings cluster = ClusterSettings.read(this, true, service -> false);

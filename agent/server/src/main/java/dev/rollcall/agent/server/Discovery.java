@@ -205,8 +205,14 @@ public final class Discovery {
                 agentId, host, table::directory, role::holdsStore, self, members::get, zone.listen(), zone.domain());
         this.routes = routes(config, role, info, blockingQueries, maxWaiting, metrics);
         xdsMetrics(metrics);
-        this.serviceMetrics =
-                new ServiceMetrics(vertx, table, gate, () -> role.holdsStore() || history.isRecorder(), metrics);
+        this.serviceMetrics = new ServiceMetrics(
+                vertx,
+                table.all(),
+                table.uses(),
+                table.emptyLookups(),
+                gate,
+                () -> role.holdsStore() || history.isRecorder(),
+                metrics);
         metrics.gauge("rollcall_admission_wait_seconds", () -> queuedMs() / 1e3)
                 .help("For how long this agent has been waiting in the queue of its voter; 0 if it is not.");
     }

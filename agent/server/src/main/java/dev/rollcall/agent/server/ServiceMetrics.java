@@ -3,8 +3,9 @@ package dev.rollcall.agent.server;
 import dev.rollcall.agent.adapters.http.operator.MetricsPage;
 import dev.rollcall.agent.discovery.access.Gate;
 import dev.rollcall.agent.transport.http.request.ApiRequest;
+import dev.rollcall.registry.core.table.AllServices;
+import dev.rollcall.registry.core.table.ClientUses;
 import dev.rollcall.registry.core.table.EmptyLookups;
-import dev.rollcall.registry.core.table.EndpointTable;
 import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.TableSnapshot;
 import dev.rollcall.registry.model.EmptyReason;
@@ -32,22 +33,33 @@ final class ServiceMetrics {
     private static final long SCOPE_TIMEOUT_MS = 1_000;
 
     private final Vertx vertx;
-    private final EndpointTable table;
+    private final AllServices table;
+    private final ClientUses uses;
+    private final EmptyLookups emptyLookups;
     private final Gate gate;
     private final BooleanSupplier reportsAll;
     private final MetricsPage complete;
 
     /** @param reportsAll false for an agent that leaves the services of other clients to the members */
-    ServiceMetrics(Vertx vertx, EndpointTable table, Gate gate, BooleanSupplier reportsAll, Metrics metrics) {
+    ServiceMetrics(
+            Vertx vertx,
+            AllServices table,
+            ClientUses uses,
+            EmptyLookups emptyLookups,
+            Gate gate,
+            BooleanSupplier reportsAll,
+            Metrics metrics) {
         this.vertx = vertx;
         this.table = table;
+        this.uses = uses;
+        this.emptyLookups = emptyLookups;
         this.gate = gate;
         this.reportsAll = reportsAll;
         this.complete = new MetricsPage(vertx, () -> text(service -> true));
         for (EmptyReason.Kind reason : EmptyReason.Kind.values()) {
             metrics.counter(
                             "rollcall_empty_lookups_total",
-                            () -> (double) table.emptyLookups().total(reason),
+                            () -> (double) emptyLookups.total(reason),
                             "reason",
                             reason.text())
                     .help("Lookups that found no endpoints.");
@@ -68,19 +80,19 @@ final class ServiceMetrics {
 
     private List<String> names() {
         return Stream.concat(
-                        table.all().snapshot().services().stream().map(ServiceView::name),
-                        table.emptyLookups().recent().keySet().stream().map(EmptyLookups.Series::service))
+                        table.snapshot().services().stream().map(ServiceView::name),
+                        emptyLookups.recent().keySet().stream().map(EmptyLookups.Series::service))
                 .toList();
     }
 
     private String text(Predicate<String> readable) {
-        if (table.version() == null) {
+        if (!table.status().ready().succeeded()) {
             return "";
         }
-        TableSnapshot snapshot = table.all().snapshot();
+        TableSnapshot snapshot = table.snapshot();
         List<ServiceView> all = snapshot.services();
         boolean alsoUnused = reportsAll.getAsBoolean();
-        Set<String> used = Set.copyOf(table.uses().names());
+        Set<String> used = Set.copyOf(uses.names());
         List<ServiceView> shown = all.stream()
                 .filter(view -> (alsoUnused || used.contains(view.name())) && readable.test(view.name()))
                 .filter(view -> !snapshot.isIncomplete(view.name()))
@@ -96,7 +108,7 @@ final class ServiceMetrics {
                                 && !snapshot.isIncomplete()
                                 && shown.size() == all.size())
                 .help("1 if this scrape has every service.");
-        table.emptyLookups().recent().forEach((series, lookups) -> {
+        emptyLookups.recent().forEach((series, lookups) -> {
             if (readable.test(series.service())) {
                 page.counter(
                                 "rollcall_service_empty_lookups_total",

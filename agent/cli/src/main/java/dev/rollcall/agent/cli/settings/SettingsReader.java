@@ -28,7 +28,7 @@ final class SettingsReader {
     final List<Declared> settings = new ArrayList<>();
     final List<String> problems = new ArrayList<>();
 
-    private final Schema schema = Schema.ofFile();
+    private final FileSchema schema = FileSchema.ofFile();
 
     /** A value with the node that it was read from. */
     private record Part(Path file, YamlNode node, Object value) {

@@ -36,7 +36,7 @@ public final class SettingsText {
     private static Map<String, Object> document(Collection<Setting> settings) {
         JsonObject all = new JsonObject();
         settings.stream().sorted(Comparator.comparing(Setting::name)).forEach(setting -> add(all, setting));
-        return sorted(all, Schema.ofFile());
+        return sorted(all, FileSchema.ofFile());
     }
 
     private static void add(JsonObject all, Setting setting) {
@@ -66,7 +66,7 @@ public final class SettingsText {
     }
 
     /** Known keys have the order of the schema, and those of users that of the alphabet. */
-    private static Map<String, Object> sorted(JsonObject json, Schema schema) {
+    private static Map<String, Object> sorted(JsonObject json, FileSchema schema) {
         Map<String, Object> ordered = new LinkedHashMap<>();
         for (String key : schema.keys().isEmpty() ? new TreeSet<>(json.fieldNames()) : schema.keys()) {
             if (json.containsKey(key)) {
@@ -76,7 +76,7 @@ public final class SettingsText {
         return ordered;
     }
 
-    private static Object plain(Object value, Schema schema) {
+    private static Object plain(Object value, FileSchema schema) {
         if (value instanceof JsonArray list) {
             // SnakeYAML would write an alias for a list that occurs twice, such as a shared empty one.
             return list.stream()

@@ -10,12 +10,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.SocketFactory;
 
-/** A client that sends any text, and returns HTTP/1.1 responses byte for byte. */
+/** A client that sends any text, and returns HTTP/1.1 responses byte for byte, but without their date. */
 public final class Http1Connection implements AutoCloseable {
+    private static final Pattern DATE = Pattern.compile("\r\ndate: \\w{3}, \\d\\d \\w{3} \\d{4} [\\d:]{8} GMT");
     private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: (\\d+)\r\n");
 
     private final Socket socket;
     private final InputStream input;
+    private boolean hadDate;
 
     public Http1Connection(SocketFactory sockets, int port) throws IOException {
         this(sockets.createSocket(InetAddress.getLoopbackAddress(), port));
@@ -51,7 +53,14 @@ public final class Http1Connection implements AutoCloseable {
             }
             head.append((char) next);
         }
-        return head.toString();
+        Matcher date = DATE.matcher(head);
+        hadDate = date.find();
+        return date.replaceFirst("");
+    }
+
+    /** Whether the last response had a valid header {@code Date}. */
+    public boolean hadDate() {
+        return hadDate;
     }
 
     /** Returns the next response, with its body if that has a length; empty if the connection is closed. */

@@ -115,6 +115,7 @@ class DirectRepliesTest {
             for (String request : requests) {
                 try (Http1Connection fresh = connect(port)) {
                     assertEquals(fresh.exchange(request), client.exchange(request), request);
+                    assertTrue(fresh.hadDate() && client.hadDate(), request);
                 }
             }
         }

@@ -16,7 +16,9 @@ class TextSearchTest {
         try (DiscoveryFixture agent = new DiscoveryFixture(false).start()) {
             agent.put("orders", "o1", Status.PASSING, Map.of("team", "Grün"));
             agent.put("orders", "o2", Status.CRITICAL, Map.of("team", "blue"));
-            assertEquals(List.of("o1"), ids(agent, "TEAM%3Dgr%C3%9C"));
+            assertEquals(List.of("o1"), ids(agent, "TEAM%3Dgr%C3%9Cn"));
+            assertEquals(List.of(), ids(agent, "team%3Dblu"));
+            assertEquals(List.of("o2"), ids(agent, "team%3D+blu"));
             assertEquals(List.of("o2"), ids(agent, "+blu++ord+"));
             assertEquals(List.of(), ids(agent, "blue+o1"));
             assertEquals(List.of("payments-1"), ids(agent, "127.0.0.1:9090"));

@@ -125,9 +125,6 @@ class DirectLookupsIT {
                     () -> fresh(clientPort, get("/v1/services/webb")).contains("\"nearest\":\"web\""));
             register("w2");
             assertTrue(lasting.exchange(LIST).contains("w2"));
-            for (String response : List.of(lasting.exchange(LIST), fresh(clientPort, LIST))) {
-                assertTrue(response.matches("(?s).*\r\ndate: \\w{3}, [^\r]+ GMT\r\n.*"), response);
-            }
             compareAll(lasting);
             assertNotEquals(timeless(lasting.exchange(RESOLVE)), timeless(lasting.exchange(RESOLVE)));
 
@@ -292,8 +289,7 @@ class DirectLookupsIT {
     }
 
     private static String timeless(String response) {
-        return response.replaceAll("\r\n(Age|age|X-Consul-LastContact): \\d+", "\r\n$1: ?")
-                .replaceAll("\r\ndate: [^\r]+", "");
+        return response.replaceAll("\r\n(Age|age|X-Consul-LastContact): \\d+", "\r\n$1: ?");
     }
 
     private static long age(String response) {

@@ -11,6 +11,7 @@ import dev.rollcall.agent.testing.it.Callers.Who;
 import dev.rollcall.agent.testing.it.LongTest;
 import dev.rollcall.agent.testing.it.RealEtcd;
 import dev.rollcall.agent.testing.it.TestCluster;
+import dev.rollcall.agent.testing.it.shipped.Shipped;
 import dev.rollcall.client.fixture.Await;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -126,9 +127,10 @@ class SettingsIT {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aDumpChangesNothingAndFillsAnEmptyCluster(boolean onEtcd) throws Exception {
-        String manual = Files.readString(Path.of("../../../docs/reference/settings.md"));
-        Path example =
-                file("example.yaml", manual.split("```(yaml)?", -1)[1].replaceAll("10\\.\\d\\.0\\.\\d", "127.0.0.9"));
+        Path example = file(
+                "example.yaml",
+                Shipped.snippet("docs/reference/settings.md", "services:")
+                        .replaceAll("10\\.\\d\\.0\\.\\d", "127.0.0.9"));
         int port = TestCluster.ports(1).get(0);
         String other = "127.0.0.1:" + port;
         List<String> flags = new ArrayList<>(List.of(
@@ -148,6 +150,7 @@ class SettingsIT {
             String own = "127.0.0.1:" + voter.clientPort();
             expect(0, own, "site name east");
             expect(0, other, "site name east");
+            expect(1, own, "diff -f " + file("guide.yaml", Shipped.snippet("docs/operate/git.md", "services:")));
             expect(0, own, "apply --owner=platform --reason=c0ffee -f " + example);
             assertFalse(Files.exists(Path.of("passwords")));
             expect(0, own, "register cache --address=127.0.0.1 --port=1 --id=c --check=none");

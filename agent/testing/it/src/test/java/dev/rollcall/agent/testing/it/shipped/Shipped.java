@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The examples and the manual in the checkout. */
-final class Shipped {
+public final class Shipped {
     static final Path ROOT = Path.of("../../..").toAbsolutePath().normalize();
 
     private Shipped() {}
@@ -19,7 +19,7 @@ final class Shipped {
     }
 
     /** Returns the block of code in a page that begins with this text. */
-    static String snippet(String page, String start) throws IOException {
+    public static String snippet(String page, String start) throws IOException {
         Matcher block = Pattern.compile("(?s)```\\w*\n(" + Pattern.quote(start) + ".*?)```")
                 .matcher(file(page));
         assertTrue(block.find(), page + " has no block that begins with " + start);

@@ -22,30 +22,30 @@ import java.util.stream.Collectors;
  * The JSON Schema of the files, or a part of it. It also gives each value its type, so that YAML cannot turn a tag {@code 1.10} into a
  * number, and so that editors and commands know the same keys.
  */
-public final class Schema {
+public final class FileSchema {
     private static final String DEFINITIONS = "#/definitions/";
     private static final Pattern INTEGER = Pattern.compile("[-+]?[0-9]{1,9}");
 
     private final JsonReader definitions;
     private final JsonReader own;
 
-    private Schema(JsonReader definitions, JsonReader own) {
+    private FileSchema(JsonReader definitions, JsonReader own) {
         this.definitions = definitions;
         this.own = own.has("$ref") ? definitions.child(own.text("$ref").substring(DEFINITIONS.length())) : own;
     }
 
     /** Returns the text for editors. */
     public static String text() {
-        try (InputStream file = Objects.requireNonNull(Schema.class.getResourceAsStream("schema.json"))) {
+        try (InputStream file = Objects.requireNonNull(FileSchema.class.getResourceAsStream("schema.json"))) {
             return new String(file.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    static Schema ofFile() {
+    static FileSchema ofFile() {
         JsonReader root = new JsonReader(new JsonObject(text()));
-        return new Schema(root.child("definitions"), root);
+        return new FileSchema(root.child("definitions"), root);
     }
 
     /** Returns the keys of an object in their order; none if the user chooses them. */
@@ -53,16 +53,16 @@ public final class Schema {
         return own.object("properties").fieldNames();
     }
 
-    Schema of(String key) {
-        return new Schema(
+    FileSchema of(String key) {
+        return new FileSchema(
                 definitions,
                 keys().isEmpty()
                         ? own.child("additionalProperties")
                         : own.child("properties").child(key));
     }
 
-    Schema items() {
-        return new Schema(definitions, own.child("items"));
+    FileSchema items() {
+        return new FileSchema(definitions, own.child("items"));
     }
 
     private boolean allows(String type) {
@@ -113,7 +113,7 @@ public final class Schema {
                 }
                 throw new ConfigException(entry.place() + ": unknown key '" + key + "'" + advice(key, keys()));
             }
-            Schema value = of(key);
+            FileSchema value = of(key);
             // A key without a value counts as missing, unless the user has chosen it for a plain value.
             if (!entry.isEmpty() || (keys().isEmpty() && !value.allows("object"))) {
                 json.put(key, value.read(entry.value(), "'" + key + "'"));
