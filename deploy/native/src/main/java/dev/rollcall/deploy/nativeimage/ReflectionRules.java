@@ -76,9 +76,9 @@ public final class ReflectionRules implements Feature {
                 .forEach(this::registerNamedClasses);
     }
 
-    /** Whether a field updater or {@code Unsafe} may look the field up. */
+    /** Whether a field updater or {@code Unsafe} may look the field up. The bytes of a queue are padding. */
     private static boolean isAtomic(Field field) {
-        boolean ofQueue = field.getDeclaringClass().getName().contains(".jctools.") && field.getType() == long.class;
+        boolean ofQueue = field.getDeclaringClass().getName().contains(".jctools.") && field.getType() != byte.class;
         return !Modifier.isStatic(field.getModifiers()) && (Modifier.isVolatile(field.getModifiers()) || ofQueue);
     }
 
