@@ -37,10 +37,10 @@ invite voter-2 --voter
 invite voter-3 --voter
 
 # Prometheus runs as another user than the agents.
+umask 022
 token=/agents/prometheus/monitor.token
 until [ -e "$token" ]; do
     if as_voter token create monitor --lookups >"$token.new"; then
-        chmod 644 "$token.new"
         mv "$token.new" "$token"
     else
         sleep 1
