@@ -327,11 +327,11 @@
         <artifactId>snakeyaml-engine</artifactId>
         <version>3.2</version>
       </dependency>
-      <!-- The version that Jackson asks for. Vert.x would choose an older one. -->
+      <!-- It accepts the tabs of JSON. Vert.x and Jackson would choose older versions. -->
       <dependency>
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
-        <version>2.5</version>
+        <version>2.7</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>

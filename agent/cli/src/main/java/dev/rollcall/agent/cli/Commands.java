@@ -6,12 +6,12 @@ import dev.rollcall.agent.cli.help.Overview;
 import dev.rollcall.agent.cli.help.Suggestions;
 import dev.rollcall.agent.cli.migrate.CopyException;
 import dev.rollcall.client.syntax.PlainText;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.platform.process.CommandEntry;
 import dev.rollcall.registry.platform.process.CommandHelp;
 import dev.rollcall.registry.platform.process.CommandJars;
 import dev.rollcall.registry.platform.runtime.Platform;
+import dev.rollcall.registry.platform.settings.EnvFile;
 import dev.rollcall.registry.platform.settings.Values;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -153,7 +153,7 @@ public final class Commands implements CommandEntry {
             PrintWriter lines,
             PrintStream err) {
         PrintWriter errors = new BinaryPrintWriter(err, true, false);
-        Map<String, String> variables = CredentialOptions.applicable(TextFile.variables(environment), args);
+        Map<String, String> variables = CredentialOptions.applicable(EnvFile.variables(environment), args);
         CommandLine commands = new CommandLine(new Commands(variables));
         String first = args.get(0);
         addCommands(commands, first, others);

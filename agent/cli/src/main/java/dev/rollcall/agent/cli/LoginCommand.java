@@ -3,7 +3,7 @@ package dev.rollcall.agent.cli;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.storeclient.identity.OwnIdentity;
 import dev.rollcall.agent.storeclient.identity.TrustClient;
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
 import dev.rollcall.storage.api.HolderKind;
@@ -37,7 +37,7 @@ final class LoginCommand extends BaseCommand implements Runnable {
     public void run() {
         try {
             String text = line.equals("-")
-                    ? TextFile.decode(Path.of("-"), System.in.readNBytes(TextFile.MAX_MIB << 20))
+                    ? TextFile.decode("the input", System.in.readNBytes(TextFile.MAX_MIB << 20))
                     : line;
             InvitationText invitation = parse("", () -> InvitationLine.parse(text));
             refuseIf(

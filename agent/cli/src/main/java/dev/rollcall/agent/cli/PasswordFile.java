@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli;
 
 import dev.rollcall.agent.transport.call.TokenFormats;
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;

@@ -7,7 +7,7 @@ import dev.rollcall.agent.cli.run.Supervisor;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.HostName;
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.storage.api.HolderKind;
 import dev.rollcall.storage.api.InvitationText;
 import java.io.IOException;
@@ -137,7 +137,7 @@ final class RunCommand extends LastingCommand {
         if (file != null) {
             try {
                 Path path = Path.of(file);
-                parts.add(invitationOfHost("--join-file: ", TextFile.decode(path, TextFile.bytes(path, 1))));
+                parts.add(invitationOfHost("--join-file: ", TextFile.read(path, 1)));
             } catch (IOException e) {
                 throw usage("--join-file: " + e.getMessage());
             }

@@ -9,13 +9,13 @@ import dev.rollcall.agent.storeclient.identity.TrustClient;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.client.syntax.Labels;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.model.SiteLink;
 import dev.rollcall.registry.platform.process.Interruption;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.CertificateResponse;
 import dev.rollcall.storage.api.EnrollRequest;
@@ -24,7 +24,6 @@ import dev.rollcall.storage.api.InvitationText;
 import dev.rollcall.storage.api.RequestOp;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -214,7 +213,7 @@ final class SiteAddCommand extends SiteCommand.Change {
 
     private static String pem(String file) {
         try {
-            return new String(TextFile.pem(TextFile.bytes(Path.of(file), 1)), StandardCharsets.ISO_8859_1);
+            return TextFile.read(Path.of(file), 1);
         } catch (IOException e) {
             throw new CommandException(String.valueOf(e.getMessage()));
         }

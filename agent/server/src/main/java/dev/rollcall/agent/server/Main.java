@@ -8,7 +8,6 @@ import dev.rollcall.agent.server.config.flags.FlagHelp;
 import dev.rollcall.agent.server.config.flags.Variables;
 import dev.rollcall.agent.server.log.Logging;
 import dev.rollcall.agent.server.runtime.NativeLibraries;
-import dev.rollcall.agent.server.runtime.UndecodedText;
 import dev.rollcall.agent.server.snapshot.SnapshotFiles;
 import dev.rollcall.client.syntax.PlainText;
 import dev.rollcall.registry.platform.process.CommandEntry;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Entry point of the jar. Starting an agent loads no classes that only commands need, to keep the start fast. */
@@ -29,6 +29,7 @@ public final class Main {
     /** Exit code for invalid arguments. */
     static final int USAGE = 2;
 
+    private static final String REPLACEMENT = "\uFFFD";
     private static final String NETTY_JFR = "io.netty.jfr.enabled";
 
     /** Clients could otherwise make a server repeat the expensive part of the handshake on one connection of TLS 1.2. */
@@ -77,9 +78,10 @@ public final class Main {
 
     /** Runs the given command or an agent and returns the exit code. */
     int run(List<String> args) {
-        String undecoded = UndecodedText.find(args, environment);
+        String undecoded = undecoded(args);
         if (undecoded != null) {
-            report(undecoded);
+            report(undecoded
+                    + " is not valid UTF-8: set LC_ALL=C.UTF-8; kv put reads other values from standard input");
             return USAGE;
         }
         if (args.isEmpty()) {
@@ -107,6 +109,23 @@ public final class Main {
         boolean onlyPrints = List.of("completion", "man").contains(first)
                 || args.stream().takeWhile(arg -> !arg.equals("--")).anyMatch(HELP::contains);
         return onlyPrints || hasValidVariables() ? commands(args) : USAGE;
+    }
+
+    /** Names an argument or variable in which the runtime has replaced bytes by U+FFFD, so that it would be stored damaged. */
+    private @Nullable String undecoded(List<String> args) {
+        // The launcher itself passes the words after -- to the program of rollcall run.
+        boolean hasProgram = System.getProperty("rollcall.program") != null && args.contains("--");
+        for (int i = 0; i < (hasProgram ? args.indexOf("--") : args.size()); i++) {
+            if (args.get(i).contains(REPLACEMENT)) {
+                return "argument " + (i + 1);
+            }
+        }
+        for (Map.Entry<String, String> variable : environment.entrySet()) {
+            if (variable.getValue().contains(REPLACEMENT) && variable.getKey().matches("(ROLLCALL|ETCD)_.*")) {
+                return variable.getKey();
+            }
+        }
+        return null;
     }
 
     /** Reports an unknown variable, without which a command would act on the default endpoint or as another user. */

@@ -3,10 +3,10 @@ package dev.rollcall.deploy.nativeimage;
 import dev.rollcall.agent.adapters.http.operator.DiagnosticsRoutes;
 import dev.rollcall.agent.server.Main;
 import dev.rollcall.client.syntax.PlainText;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.deploy.nativeimage.Invocation.Role;
 import dev.rollcall.registry.platform.process.Signals;
 import dev.rollcall.registry.platform.runtime.SystemAuthorities;
+import dev.rollcall.registry.platform.settings.EnvFile;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ public final class NativeMain {
     }
 
     private static Invocation invocation(List<String> args) {
-        return new Invocation(args, TextFile.variables(System.getenv()));
+        return new Invocation(args, EnvFile.variables(System.getenv()));
     }
 
     /** Returns only if this process has to run {@link Main}. */

@@ -1,10 +1,11 @@
 package dev.rollcall.client.wire;
 
-import dev.rollcall.client.syntax.TextFile;
-import java.io.ByteArrayInputStream;
+import dev.rollcall.client.syntax.PemBlocks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -12,11 +13,9 @@ import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateException;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
@@ -34,9 +33,7 @@ public record PemFiles(
         @Nullable Path ca,
         @Nullable Path certificate,
         @Nullable Path key) {
-    private static final Pattern CERTIFICATE = Pattern.compile("-----BEGIN CERTIFICATE-----([^-]+)-----END");
     private static final Pattern KEY = Pattern.compile("-----BEGIN (RSA |EC )?PRIVATE KEY-----([^-]+)-----END");
-    private static final int MAX_MIB = 16;
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;
 
@@ -75,19 +72,11 @@ public record PemFiles(
     }
 
     private static Certificate[] certificates(@Nullable Path file) throws GeneralSecurityException {
-        List<Certificate> found = new ArrayList<>();
-        for (Matcher block = CERTIFICATE.matcher(read(file)); block.find(); ) {
-            try {
-                byte[] der = Base64.getMimeDecoder().decode(block.group(1));
-                found.add(CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der)));
-            } catch (GeneralSecurityException | IllegalArgumentException e) {
-                throw new GeneralSecurityException(file + " has a damaged certificate: " + e.getMessage());
-            }
+        try {
+            return PemBlocks.certificates(read(file)).toArray(Certificate[]::new);
+        } catch (CertificateException e) {
+            throw new GeneralSecurityException(file + ": " + e.getMessage());
         }
-        if (found.isEmpty()) {
-            throw new GeneralSecurityException(file + " has no certificate in PEM");
-        }
-        return found.toArray(Certificate[]::new);
     }
 
     private PrivateKey privateKey(PublicKey certified) throws GeneralSecurityException {
@@ -128,15 +117,18 @@ public record PemFiles(
         return value.toByteArray();
     }
 
-    /** Returns the text of a file in any encoding; empty without a file. */
+    /** Returns the text of a file; empty without a file. */
     public static String read(@Nullable Path file) throws GeneralSecurityException {
         try {
-            return file == null
-                    ? ""
-                    : new String(TextFile.pem(TextFile.bytes(file, MAX_MIB)), StandardCharsets.US_ASCII);
+            String text = file == null ? "" : Files.readString(file, StandardCharsets.ISO_8859_1);
+            if (text.indexOf('\0') >= 0) {
+                throw new GeneralSecurityException(file + " is not PEM in UTF-8: convert it from UTF-16 or DER");
+            }
+            return text;
+        } catch (NoSuchFileException e) {
+            throw new GeneralSecurityException(file + " does not exist");
         } catch (IOException e) {
-            String reason = String.valueOf(e.getMessage());
-            throw new GeneralSecurityException(reason.startsWith(file + " ") ? reason : file + ": " + reason);
+            throw new GeneralSecurityException(file + " cannot be read: " + e);
         }
     }
 }

@@ -22,7 +22,6 @@ import io.vertx.core.net.endpoint.LoadBalancer;
 import java.lang.ref.Reference;
 import java.net.ConnectException;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -93,8 +92,9 @@ class RollcallResolverTest {
                 .build();
         assertThrows(Exception.class, () -> get(client, "orders"));
         assertEquals(0, secure.opened.get());
-        // As PowerShell saves it.
-        Files.writeString(ca, Files.readString(certificates.resolve("ca.pem")), StandardCharsets.UTF_16);
+        // As Notepad saves it.
+        Files.writeString(
+                ca, "\uFEFF" + Files.readString(certificates.resolve("ca.pem")).replace("\n", "\r\n"));
         until(() -> secure.opened.get() > 0);
         Await.until("the first list", () -> get(client, "orders").equals("a"));
         assertThrows(IllegalArgumentException.class, () -> RollcallOptions.of("https://n1", "n2"));

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.cli.settings;
 
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.settings.FileNames;
+import dev.rollcall.registry.platform.settings.TextFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -87,6 +87,6 @@ public final class SettingsFiles {
     }
 
     private static String text(Path file) throws IOException {
-        return TextFile.decode(file, TextFile.bytes(file, MAX_FILE_MIB));
+        return TextFile.read(file, MAX_FILE_MIB);
     }
 }

@@ -60,7 +60,7 @@ final class SettingsReader {
 
     void read(Path file, String text) {
         try {
-            for (YamlNode document : YamlNode.parseAll(text)) {
+            for (YamlNode document : YamlNode.parseAll(file, text)) {
                 new Part(file, document, schema.read(document, "the file")).forEachKey(this::section);
             }
         } catch (ConfigException e) {

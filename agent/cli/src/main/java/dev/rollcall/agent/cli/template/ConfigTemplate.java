@@ -1,10 +1,10 @@
 package dev.rollcall.agent.cli.template;
 
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.client.wire.EventStream;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.Target;
 import dev.rollcall.registry.platform.runtime.Platform;
+import dev.rollcall.registry.platform.settings.TextFile;
 import freemarker.core.Environment;
 import freemarker.core.ParseException;
 import freemarker.core.TemplateClassResolver;
@@ -52,7 +52,7 @@ record ConfigTemplate(Path file, Template template, boolean resilience) {
      * @param outputName selects the escaping; empty to use the name of the template without {@code .ftl}
      */
     static ConfigTemplate read(Path file, String outputName) throws IOException {
-        String text = TextFile.decode(file, TextFile.bytes(file, TextFile.MAX_MIB));
+        String text = TextFile.read(file, TextFile.MAX_MIB);
         String name = String.valueOf(file.getFileName());
         if (text.isBlank()) {
             throw new IOException(file + " is empty");

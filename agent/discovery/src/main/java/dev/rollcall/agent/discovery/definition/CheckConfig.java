@@ -1,10 +1,10 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.client.syntax.TextFile;
-import dev.rollcall.registry.core.checks.CaCertificates;
+import dev.rollcall.client.syntax.PemBlocks;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.registry.platform.settings.Values;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -95,7 +95,7 @@ public final class CheckConfig {
             throw new ConfigException(String.valueOf(e.getMessage()));
         }
         try {
-            CaCertificates.require(TextFile.pem(content));
+            PemBlocks.certificates(TextFile.decode("it", content));
             return name;
         } catch (IOException | CertificateException e) {
             throw new ConfigException(name + " is not a file of CA certificates: " + e.getMessage());

@@ -1,13 +1,12 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.ServiceDefinition;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.registry.platform.settings.YamlNode;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Path;
 
 /** Reads a {@link ServiceForm} from each place that has one. */
 public final class ServiceConfig {
@@ -18,9 +17,9 @@ public final class ServiceConfig {
     }
 
     /** Parses the body of a request whose path has this name and id. Throws an {@link InvalidServiceException}. */
-    public static ServiceDefinition ofRequest(byte[] body, String name, String id) {
+    public static ServiceDefinition ofRequest(byte[] body, boolean isYaml, String name, String id) {
         try {
-            YamlNode.Mapping mapping = YamlNode.parseBody(TextFile.decode(Path.of("the body"), body));
+            YamlNode.Mapping mapping = YamlNode.parseBody(TextFile.decode("the body", body), isYaml);
             return Forms.read(mapping, ServiceForm.class, entry -> entry.definitionAt(name, id));
         } catch (ConfigException | IOException e) {
             throw new InvalidServiceException(String.valueOf(e.getMessage()));

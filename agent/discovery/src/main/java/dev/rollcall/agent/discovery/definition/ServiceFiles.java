@@ -1,8 +1,8 @@
 package dev.rollcall.agent.discovery.definition;
 
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.FileNames;
+import dev.rollcall.registry.platform.settings.TextFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -140,6 +140,6 @@ public record ServiceFiles(long maxCharacters, boolean consulFormat) {
     }
 
     private static String text(Path file) throws IOException {
-        return TextFile.decode(file, TextFile.bytes(file, TextFile.MAX_MIB));
+        return TextFile.read(file, TextFile.MAX_MIB);
     }
 }

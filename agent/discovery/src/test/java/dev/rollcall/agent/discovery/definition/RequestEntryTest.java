@@ -10,6 +10,7 @@ import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.YamlNode;
 import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,7 +18,16 @@ import org.junit.jupiter.api.Test;
 
 class RequestEntryTest {
     private static ServiceDefinition read(String body) {
-        return ServiceConfig.ofRequest(body.getBytes(StandardCharsets.UTF_8), "Web_App", "w1");
+        return ServiceConfig.ofRequest(body.getBytes(StandardCharsets.UTF_8), !body.contains("\":"), "Web_App", "w1");
+    }
+
+    @Test
+    void bodyIsYamlOnlyIfTheRequestSaysSo() {
+        byte[] body = "port: 80".getBytes(StandardCharsets.UTF_8);
+        String message = assertThrows(
+                        InvalidServiceException.class, () -> ServiceConfig.ofRequest(body, false, "a", "b"))
+                .toString();
+        assertTrue(message.contains("line 1") && message.contains("Content-Type: application/yaml"), message);
     }
 
     @Test
@@ -29,7 +39,7 @@ class RequestEntryTest {
         ServiceDefinition service = read(Character.toString(0xfeff) + json);
 
         assertEquals(List.of(raw, "/" + Character.toString(0x1f600)), service.tags());
-        assertEquals(service, ServiceConfig.ofFile(Objects.requireNonNull(YamlNode.parse(json))));
+        assertEquals(service, ServiceConfig.ofFile(Objects.requireNonNull(YamlNode.parse(Path.of("a.json"), json))));
     }
 
     @Test

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.server.config;
 
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.registry.platform.settings.WatchedFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,6 +30,6 @@ public record KubernetesConfig(
     /** Reads a token, which the kubelet replaces from time to time. */
     public String token(String file) throws IOException {
         Path path = credentials.resolve(file);
-        return TextFile.decode(path, TextFile.bytes(path, 1)).strip();
+        return TextFile.read(path, 1).strip();
     }
 }

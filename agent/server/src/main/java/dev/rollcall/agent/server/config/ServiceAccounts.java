@@ -2,9 +2,9 @@ package dev.rollcall.agent.server.config;
 
 import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.client.syntax.Labels;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.storage.api.Role;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.rollcall.agent.transport.tls;
 
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.client.syntax.PemBlocks;
+import dev.rollcall.registry.platform.settings.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -18,7 +18,6 @@ import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
-import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.crypto.params.AsymmetricKeyParameter;
 import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
 import org.bouncycastle.crypto.params.ECPublicKeyParameters;
@@ -39,6 +38,8 @@ import org.bouncycastle.util.io.pem.PemWriter;
 
 /** Reads and writes PEM. Other objects and text in the same file are ignored, as in etcd. */
 public final class Pem {
+    private static final byte DER_SEQUENCE = 0x30;
+
     private Pem() {}
 
     private interface Reader<T> {
@@ -47,18 +48,7 @@ public final class Pem {
 
     /** All certificates; at least one. */
     static List<X509Certificate> certificates(byte[] content) throws IOException {
-        return parse(content, pem -> {
-            List<X509Certificate> certificates = new ArrayList<>();
-            for (Object object : objects(pem)) {
-                if (object instanceof X509CertificateHolder holder) {
-                    certificates.add(new JcaX509CertificateConverter().getCertificate(holder));
-                }
-            }
-            if (certificates.isEmpty()) {
-                throw new IOException("there is no PEM certificate in it (-----BEGIN CERTIFICATE-----)");
-            }
-            return certificates;
-        });
+        return parse(content, pem -> PemBlocks.certificates(text(pem)));
     }
 
     /**
@@ -80,7 +70,8 @@ public final class Pem {
                             "the private key is encrypted: decrypt it first, for example with openssl pkey");
                 }
             }
-            throw new IOException("there is no PEM private key in it (-----BEGIN PRIVATE KEY-----)");
+            throw new IOException(
+                    "there is no PEM private key in it (-----BEGIN PRIVATE KEY----- at the start of a line)");
         });
     }
 
@@ -99,7 +90,8 @@ public final class Pem {
                     return new JcaPEMKeyConverter().getPublicKey(certificate.getSubjectPublicKeyInfo());
                 }
             }
-            throw new IOException("there is no PEM public key in it (-----BEGIN PUBLIC KEY-----)");
+            throw new IOException(
+                    "there is no PEM public key in it (-----BEGIN PUBLIC KEY----- at the start of a line)");
         });
     }
 
@@ -127,12 +119,17 @@ public final class Pem {
     /** All revocation lists, in PEM or DER; at least one. */
     static List<X509CRL> revocationLists(byte[] content) throws IOException {
         return parse(content, encoded -> {
-            var in = new ByteArrayInputStream(TextFile.pem(encoded));
-            var lists = CertificateFactory.getInstance("X.509").generateCRLs(in);
-            if (lists.isEmpty()) {
-                throw new IOException("there is no revocation list in it (-----BEGIN X509 CRL-----)");
+            boolean isDer = encoded.length > 0 && encoded[0] == DER_SEQUENCE;
+            List<X509CRL> lists = new ArrayList<>();
+            for (byte[] der : isDer ? List.of(encoded) : PemBlocks.of("X509 CRL", text(encoded))) {
+                CertificateFactory.getInstance("X.509")
+                        .generateCRLs(new ByteArrayInputStream(der))
+                        .forEach(list -> lists.add((X509CRL) list));
             }
-            return lists.stream().map(X509CRL.class::cast).toList();
+            if (lists.isEmpty()) {
+                throw new IOException("there is no revocation list in it");
+            }
+            return lists;
         });
     }
 
@@ -160,13 +157,16 @@ public final class Pem {
 
     private static List<Object> objects(byte[] content) throws IOException {
         List<Object> objects = new ArrayList<>();
-        try (PEMParser parser = new PEMParser(
-                new InputStreamReader(new ByteArrayInputStream(TextFile.pem(content)), StandardCharsets.ISO_8859_1))) {
+        try (PEMParser parser = new PEMParser(new StringReader(text(content)))) {
             for (Object next = parser.readObject(); next != null; next = parser.readObject()) {
                 objects.add(next);
             }
         }
         return objects;
+    }
+
+    private static String text(byte[] content) throws IOException {
+        return TextFile.decode("it", content);
     }
 
     /** Invalid content can cause any exception in the parsers. */

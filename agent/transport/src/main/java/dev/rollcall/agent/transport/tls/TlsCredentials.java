@@ -1,6 +1,6 @@
 package dev.rollcall.agent.transport.tls;
 
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.storage.api.UserNames;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.NotSslRecordException;

@@ -209,7 +209,7 @@ class TlsCredentialsTest {
         assertRefused(client(client), server(server, clients, file), "n1.example", "is revoked");
         Files.writeString(Path.of(file), "");
         IOException empty = assertThrows(IOException.class, () -> server(server, clients, file));
-        assertTrue(String.valueOf(empty.getMessage()).contains("there is no revocation list in it"));
+        assertTrue(String.valueOf(empty.getMessage()).contains("-----BEGIN X509 CRL-----"));
     }
 
     @Test

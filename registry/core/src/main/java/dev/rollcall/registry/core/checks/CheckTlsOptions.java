@@ -1,8 +1,9 @@
 package dev.rollcall.registry.core.checks;
 
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.client.syntax.PemBlocks;
 import dev.rollcall.registry.model.CheckTls;
 import dev.rollcall.registry.platform.runtime.SystemAuthorities;
+import dev.rollcall.registry.platform.settings.TextFile;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -82,15 +83,15 @@ final class CheckTlsOptions {
 
     private Future<ClientSSLOptions> parse(Buffer pem) {
         if (!pem.equals(content)) {
-            byte[] ascii;
+            String text;
             try {
-                ascii = TextFile.pem(pem.getBytes());
-                CaCertificates.require(ascii);
+                text = TextFile.decode("it", pem.getBytes());
+                PemBlocks.certificates(text);
             } catch (IOException | CertificateException e) {
                 return Future.failedFuture(e);
             }
             content = pem;
-            options = options.copy().setTrustOptions(new PemTrustOptions().addCertValue(Buffer.buffer(ascii)));
+            options = options.copy().setTrustOptions(new PemTrustOptions().addCertValue(Buffer.buffer(text)));
         }
         failureLogged = false;
         return Future.succeededFuture(options);

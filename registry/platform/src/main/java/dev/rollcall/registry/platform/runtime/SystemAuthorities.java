@@ -1,20 +1,17 @@
 package dev.rollcall.registry.platform.runtime;
 
-import dev.rollcall.client.syntax.TextFile;
-import java.io.ByteArrayInputStream;
+import dev.rollcall.client.syntax.PemBlocks;
+import dev.rollcall.registry.platform.settings.TextFile;
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
@@ -28,8 +25,7 @@ public final class SystemAuthorities {
     /** The system property with the path of the system's bundle. */
     public static final String BUNDLE = "rollcall.ca.bundle";
 
-    private static final Pattern CERTIFICATE =
-            Pattern.compile("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----");
+    private static final String BEGIN = "-----BEGIN CERTIFICATE-----";
     private static final int MAX_FILE_MIB = 16;
 
     private SystemAuthorities() {}
@@ -77,13 +73,10 @@ public final class SystemAuthorities {
 
     private static void read(File file, List<Certificate> all, Consumer<String> warnings) {
         try {
-            Matcher blocks = CERTIFICATE.matcher(
-                    new String(TextFile.pem(TextFile.bytes(file.toPath(), MAX_FILE_MIB)), StandardCharsets.ISO_8859_1));
-            while (blocks.find()) {
+            // As for curl, a damaged certificate does not end the trust in the others.
+            for (String block : TextFile.read(file.toPath(), MAX_FILE_MIB).split("(?=" + BEGIN + ")", -1)) {
                 try {
-                    all.add(CertificateFactory.getInstance("X.509")
-                            .generateCertificate(
-                                    new ByteArrayInputStream(blocks.group().getBytes(StandardCharsets.ISO_8859_1))));
+                    all.addAll(block.startsWith(BEGIN) ? PemBlocks.certificates(block) : List.of());
                 } catch (GeneralSecurityException e) {
                     warnings.accept("an authority in " + file + " is not trusted: " + e.getMessage());
                 }

@@ -1,6 +1,5 @@
 package dev.rollcall.registry.platform.settings;
 
-import dev.rollcall.client.syntax.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

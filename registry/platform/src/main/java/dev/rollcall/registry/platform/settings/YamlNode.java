@@ -3,19 +3,20 @@ package dev.rollcall.registry.platform.settings;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -94,30 +95,35 @@ public sealed interface YamlNode {
     }
 
     /**
-     * Parses one document of YAML or JSON, and resolves its aliases. Empty documents are ignored.
+     * Parses one document, and resolves its aliases. Empty documents are ignored.
      *
+     * @param file is JSON if its name ends with {@code .json}, and otherwise YAML
      * @return its root; null if the document is empty
      * @throws ConfigException if the text is not valid; the message begins with the position
      */
-    static @Nullable YamlNode parse(String text) throws ConfigException {
-        return one(new Reader(false, Reader.MAX_VALUES).parse(text));
+    static @Nullable YamlNode parse(Path file, String text) throws ConfigException {
+        return one(new Reader(false, Reader.MAX_VALUES).file(file, text));
     }
 
     /** Parses all documents of a file that a command reads. Unlike an agent, it has the memory for a large one. */
-    static List<YamlNode> parseAll(String text) throws ConfigException {
-        return new Reader(false, Reader.MAX_COMMAND_VALUES).parse(text);
+    static List<YamlNode> parseAll(Path file, String text) throws ConfigException {
+        return new Reader(false, Reader.MAX_COMMAND_VALUES).file(file, text);
     }
 
     private static @Nullable YamlNode one(List<YamlNode> documents) throws ConfigException {
         if (documents.size() > 1) {
-            throw new ConfigException(documents.get(1).place() + ": more than one YAML document");
+            throw new ConfigException(documents.get(1).place() + ": more than one document");
         }
         return documents.isEmpty() ? null : documents.get(0);
     }
 
     /** Parses the body of a request, within limits that an event loop can afford. */
-    static Mapping parseBody(String text) throws ConfigException {
-        YamlNode root = one(new Reader(true, Reader.MAX_BODY_VALUES).parse(text));
+    static Mapping parseBody(String text, boolean isYaml) throws ConfigException {
+        if (isYaml && text.length() > Reader.MAX_BODY_YAML_KIB << 10) {
+            throw new ConfigException("a body above " + Reader.MAX_BODY_YAML_KIB + " KiB has to be JSON");
+        }
+        Reader reader = new Reader(true, Reader.MAX_BODY_VALUES);
+        YamlNode root = one(isYaml ? reader.yaml(text) : reader.json(text, "send Content-Type: application/yaml"));
         if (root == null) {
             throw new ConfigException("the body is empty: send at least {\"port\":8080}");
         }
@@ -153,7 +159,6 @@ public sealed interface YamlNode {
         private static final int MAX_BODY_YAML_KIB = 8;
 
         private static final JsonFactory JSON = new JsonFactory();
-        private static final Pattern ESCAPE_OR_TAB = Pattern.compile("\\\\.|\t");
 
         /** Text that is copied from web pages has these, and they look like spaces. */
         private static final char NO_BREAK_SPACE = 0xa0;
@@ -167,18 +172,29 @@ public sealed interface YamlNode {
             this.ofRequest = ofRequest;
         }
 
-        /** Tries JSON first, because YAML 1.1 refuses or changes some characters of its strings. */
-        private List<YamlNode> parse(String text) throws ConfigException {
+        /** YAML 1.1 refuses or changes some characters that the strings of JSON may have. */
+        private List<YamlNode> file(Path file, String text) throws ConfigException {
+            boolean isJson = file.toString().toLowerCase(Locale.ROOT).endsWith(".json");
+            return isJson ? json(text, "let its name end with .yaml") : yaml(text);
+        }
+
+        private List<YamlNode> json(String text, String adviceForYaml) throws ConfigException {
             try (JsonParser parser = JSON.createParser(text)) {
-                YamlNode root = parser.nextToken() == JsonToken.START_OBJECT ? json(parser, 0) : null;
-                return root != null && parser.nextToken() == null ? List.of(root) : yaml(text);
-            } catch (IOException notJson) {
-                return yaml(text);
+                List<YamlNode> documents = new ArrayList<>();
+                while (parser.nextToken() != null) {
+                    documents.add(json(parser, 0));
+                }
+                return documents;
+            } catch (IOException e) {
+                // The message of the parser would quote the text, which can have secrets.
+                JsonLocation at = e instanceof JsonProcessingException known ? known.getLocation() : null;
+                throw new ConfigException((at == null ? "" : place(at) + ": ")
+                        + "not JSON: check the quotes, commas and brackets; if it is YAML, " + adviceForYaml);
             }
         }
 
         private YamlNode json(JsonParser parser, int depth) throws IOException, ConfigException {
-            String place = place(parser);
+            String place = place(parser.currentTokenLocation());
             count(place, depth);
             if (parser.isExpectedStartArrayToken()) {
                 List<YamlNode> items = new ArrayList<>();
@@ -192,7 +208,7 @@ public sealed interface YamlNode {
             }
             Map<String, Entry> entries = new LinkedHashMap<>();
             for (String key = parser.nextFieldName(); key != null; key = parser.nextFieldName()) {
-                String at = place(parser);
+                String at = place(parser.currentTokenLocation());
                 parser.nextToken();
                 add(entries, new Entry(key, at, json(parser, depth + 1), key.startsWith("x-")));
             }
@@ -200,29 +216,6 @@ public sealed interface YamlNode {
         }
 
         private List<YamlNode> yaml(String text) throws ConfigException {
-            if (ofRequest && text.length() > MAX_BODY_YAML_KIB << 10) {
-                throw new ConfigException("a body above " + MAX_BODY_YAML_KIB + " KiB has to be a valid JSON object");
-            }
-            try {
-                return new Reader(ofRequest, maxValues).documents(text);
-            } catch (ConfigException e) {
-                if (!text.stripLeading().startsWith("{")) {
-                    throw e;
-                }
-                return new Reader(ofRequest, maxValues).documents(fromJson(text));
-            }
-        }
-
-        /** Replaces what JSON allows and YAML 1.1 does not: tabs between values, and escaped slashes. */
-        private static String fromJson(String json) {
-            return ESCAPE_OR_TAB.matcher(json).replaceAll(found -> switch (found.group()) {
-                case "\t" -> " ";
-                case "\\/" -> "/";
-                default -> Matcher.quoteReplacement(found.group());
-            });
-        }
-
-        private List<YamlNode> documents(String text) throws ConfigException {
             LoaderOptions options = new LoaderOptions();
             options.setMaxAliasesForCollections(maxValues);
             options.setCodePointLimit(Integer.MAX_VALUE);
@@ -327,8 +320,7 @@ public sealed interface YamlNode {
             return new ConfigException(place(node.getStartMark()) + ": " + what);
         }
 
-        private static String place(JsonParser parser) {
-            JsonLocation at = parser.currentTokenLocation();
+        private static String place(JsonLocation at) {
             return "line " + at.getLineNr() + ", column " + at.getColumnNr();
         }
 

@@ -22,6 +22,7 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.metrics.Metrics;
+import dev.rollcall.registry.platform.settings.TextFile;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -31,9 +32,7 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -167,13 +166,10 @@ public final class EurekaRoutes {
                 : OF_CHANGES;
     }
 
-    private static String utf8(byte[] body) {
+    private static String text(byte[] body) {
         try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(body))
-                    .toString();
-        } catch (CharacterCodingException other) {
+            return TextFile.decode("the body", body);
+        } catch (IOException other) {
             throw new InvalidServiceException("the body has to be UTF-8, and plain or compressed with gzip");
         }
     }
@@ -312,7 +308,7 @@ public final class EurekaRoutes {
 
         private <T> Future<T> read(int maxBytes, Function<Fields, Future<T>> handler) {
             return new BodyReader(memory, maxBytes).readInflated(context, bytes -> {
-                String text = utf8(bytes).replaceFirst("^\\uFEFF?\\s*", "");
+                String text = text(bytes).stripLeading();
                 return handler.apply(
                         new Fields(text.startsWith("<") ? Xml.decode(text) : JsonReader.parseObject("the body", text)));
             });

@@ -1,6 +1,6 @@
 package dev.rollcall.agent.adapters.kubernetes;
 
-import dev.rollcall.client.syntax.TextFile;
+import dev.rollcall.registry.platform.settings.TextFile;
 import io.fabric8.kubernetes.api.model.NamedAuthInfo;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -21,7 +21,6 @@ import org.slf4j.LoggerFactory;
 /** Creates the client of Kubernetes, and explains its errors. */
 final class KubeClients {
     private static final Logger LOG = LoggerFactory.getLogger(KubeClients.class);
-    private static final int MAX_MIB = 16;
 
     /** Above the minute between two bookmarks, because a watch uses plain HTTP if a proxy refuses WebSockets. */
     private static final int IDLE_SECONDS = 90;
@@ -38,7 +37,9 @@ final class KubeClients {
             throw new IllegalArgumentException(origin + " is not a readable file");
         }
         try {
-            Config config = kubeconfig == null ? Config.autoConfigure(null) : load(kubeconfig);
+            Config config = kubeconfig == null
+                    ? Config.autoConfigure(null)
+                    : Config.fromKubeconfig(kubeconfig.toAbsolutePath().toFile());
             if (config.getCurrentContext() != null
                     || (kubeconfig == null && System.getenv("KUBERNETES_SERVICE_HOST") != null)) {
                 followTokenFile(config);
@@ -55,19 +56,12 @@ final class KubeClients {
         } catch (IOException | RuntimeException invalid) {
             // The message of a parser quotes the file, which has secrets.
             throw new IllegalArgumentException(
-                    origin + ", or a file that it names, is not valid: check it with 'kubectl version'", invalid);
+                    origin
+                            + ", or a file that it names, is not valid: check it with 'kubectl version', and save it as UTF-8",
+                    invalid);
         }
         throw new IllegalArgumentException(origin
                 + " names no cluster: run the sync in a pod, or give --kubeconfig a file whose current-context exists");
-    }
-
-    /** The client cannot read UTF-16, which PowerShell writes, but only with a file does it follow changes and relative paths. */
-    private static Config load(Path file) throws IOException {
-        byte[] content = TextFile.bytes(file, MAX_MIB);
-        boolean wide = content.length > 3 && (content[2] == 0 || content[3] == 0);
-        return wide
-                ? Config.fromKubeconfig(TextFile.decode(file, content))
-                : Config.fromKubeconfig(file.toAbsolutePath().toFile());
     }
 
     /** The client ignores this field of a kubeconfig. */
@@ -90,7 +84,7 @@ final class KubeClients {
 
     private static String read(Path token) {
         try {
-            return TextFile.decode(token, TextFile.bytes(token, 1)).replaceAll("\\s", "");
+            return TextFile.read(token, 1).replaceAll("\\s", "");
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }

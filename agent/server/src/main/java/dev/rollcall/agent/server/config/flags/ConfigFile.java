@@ -34,7 +34,7 @@ record ConfigFile(Path file, Settings settings) {
     /** Adds the file's values to {@code settings}. */
     static void read(Path file, String text, Settings settings) throws ConfigException {
         try {
-            YamlNode root = YamlNode.parse(text);
+            YamlNode root = YamlNode.parse(file, text);
             if (root instanceof YamlNode.Mapping mapping) {
                 new ConfigFile(file, settings).read(mapping);
             } else if (root != null) {

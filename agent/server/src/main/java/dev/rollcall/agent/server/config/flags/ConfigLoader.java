@@ -14,13 +14,13 @@ import dev.rollcall.agent.transport.net.HostName;
 import dev.rollcall.agent.transport.server.ConnectionLimits;
 import dev.rollcall.agent.transport.server.KeepaliveTimes;
 import dev.rollcall.client.syntax.Labels;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.core.register.NodeSettings;
 import dev.rollcall.registry.core.table.Protection;
 import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.SiteDirectory;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.EnvFile;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.registry.platform.settings.Values;
 import java.nio.file.Files;
@@ -73,7 +73,7 @@ public final class ConfigLoader {
 
     /** Whether the environment sets any agent flag, so that a start without arguments runs an agent. */
     public static boolean hasAgentVariables(Map<String, String> environment) {
-        return Settings.setsAnyFlag(TextFile.variables(environment));
+        return Settings.setsAnyFlag(EnvFile.variables(environment));
     }
 
     private AgentConfig load(AgentConfig.Enrolled.Reload again) throws ConfigException {

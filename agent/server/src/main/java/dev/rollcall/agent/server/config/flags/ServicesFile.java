@@ -101,7 +101,8 @@ record ServicesFile(Source source, Path file, Map<String, Placed> services, Cons
                 }
                 try {
                     Consumer<String> ofFile = warning -> warnings.add(text.getKey() + ": " + warning);
-                    new ServicesFile(this, text.getKey(), services, ofFile).read(YamlNode.parse(text.getValue()));
+                    new ServicesFile(this, text.getKey(), services, ofFile)
+                            .read(YamlNode.parse(text.getKey(), text.getValue()));
                 } catch (ConfigException e) {
                     throw new ConfigException(text.getKey() + ": " + e.line());
                 }

@@ -1,9 +1,10 @@
 package dev.rollcall.agent.server.config.flags;
 
 import dev.rollcall.agent.discovery.definition.CheckConfig;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.EnvFile;
 import dev.rollcall.registry.platform.settings.Spelling;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.registry.platform.settings.WatchedFile;
 import java.io.IOException;
@@ -114,7 +115,7 @@ final class Settings {
      */
     static Settings read(List<String> args, Map<String, String> environment) throws ConfigException {
         Settings settings = new Settings();
-        Map<String, String> variables = TextFile.variables(environment);
+        Map<String, String> variables = EnvFile.variables(environment);
         Variables.checkForAgent(variables);
         settings.readEnvironment(variables, settings.readArguments(args));
         // After reading the environment, since an empty flag takes precedence over its variable.
@@ -313,7 +314,7 @@ final class Settings {
         int at = 0;
         while (at < args.size()) {
             // A carriage return alone follows the backslash of a line that the shell has not continued.
-            String arg = args.get(at).isBlank() ? args.get(at) : TextFile.withoutReturn(args.get(at));
+            String arg = args.get(at).isBlank() ? args.get(at) : EnvFile.withoutReturn(args.get(at));
             at++;
             if (!arg.startsWith("-") || arg.equals("-") || arg.equals("--")) {
                 throw new ConfigException(
@@ -334,7 +335,7 @@ final class Settings {
                 if (at == args.size() || isFlag(args.get(at))) {
                     throw new ConfigException("--" + name + " needs a value");
                 }
-                value = TextFile.withoutReturn(args.get(at++));
+                value = EnvFile.withoutReturn(args.get(at++));
             }
             if (flag != null) {
                 put(flag, new Setting(List.of(value), "--" + name));

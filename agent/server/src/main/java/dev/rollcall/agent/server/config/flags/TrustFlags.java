@@ -7,10 +7,10 @@ import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.storeclient.identity.OwnIdentity;
 import dev.rollcall.agent.transport.net.HostAddress;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.runtime.UserDirectories;
 import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.HttpUrl;
+import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.registry.platform.settings.Values;
 import dev.rollcall.storage.api.HolderKind;
 import dev.rollcall.storage.api.InvitationText;
@@ -137,7 +137,7 @@ public final class TrustFlags {
         if (file != null) {
             Path path = Path.of(file.value());
             try {
-                accept(file, TextFile.decode(path, TextFile.bytes(path, 1)));
+                accept(file, TextFile.read(path, 1));
             } catch (IOException e) {
                 throw file.wrong(String.valueOf(e.getMessage()));
             }

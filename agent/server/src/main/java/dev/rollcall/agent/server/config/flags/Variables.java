@@ -1,7 +1,7 @@
 package dev.rollcall.agent.server.config.flags;
 
-import dev.rollcall.client.syntax.TextFile;
 import dev.rollcall.registry.platform.settings.ConfigException;
+import dev.rollcall.registry.platform.settings.EnvFile;
 import dev.rollcall.registry.platform.settings.Spelling;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class Variables {
 
     /** Checks the environment of a command, which may also be that of an agent. */
     public static void checkForCommand(Map<String, String> environment) throws ConfigException {
-        check(TextFile.variables(environment), ETCDCTL);
+        check(EnvFile.variables(environment), ETCDCTL);
     }
 
     static void checkForAgent(Map<String, String> environment) throws ConfigException {

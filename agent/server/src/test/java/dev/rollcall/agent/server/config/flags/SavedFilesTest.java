@@ -55,8 +55,7 @@ class SavedFilesTest {
                 text.strip().getBytes(UTF_8),
                 ("\uFEFF" + windows).getBytes(UTF_8),
                 ("\uFEFF" + windows).getBytes(UTF_16LE),
-                ("\uFEFF" + text).getBytes(UTF_16BE),
-                text.getBytes(UTF_16LE));
+                ("\uFEFF" + text).getBytes(UTF_16BE));
     }
 
     @Test
@@ -111,13 +110,16 @@ class SavedFilesTest {
         String line = assertThrows(ConfigException.class, () -> load("--services-file", SERVICES.getBytes(ISO_8859_1)))
                 .line();
         assertTrue(line.endsWith("is not UTF-8 text in line 4: save it as UTF-8"), line);
+        line = assertThrows(ConfigException.class, () -> load("--services-file", SERVICES.getBytes(UTF_16LE)))
+                .line();
+        assertTrue(line.endsWith("save it as UTF-8"), line);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "{\n\t\"services\":\t[{\n\t\t\"name\":\"a\", \"port\":1.0, \"meta\":{\"city\":\"Z\\u00fcrich\"},"
-                        + " \"tags\":null,\n\t\t\"checks\":[{\"http\":\"http:\\/\\/a\\/x\",\"status\":[200,204],"
+                        + " \"tags\":null,\n\t\t\"checks\":[{\"http\":\"http://a/x\",\"status\":[200,204],"
                         + "\"follow-redirects\":true}]\n\t}]\n}",
                 "---\n" + SERVICES + "---\n",
                 SERVICES + "...\n---\n# nothing\n",
@@ -158,7 +160,7 @@ class SavedFilesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "services: []\\n---\\nservices: []|line 3, column 1: more than one YAML document",
+                "services: []\\n---\\nservices: []|line 3, column 1: more than one document",
                 "{\"services\": []} x|line 1, column 18: not YAML",
                 "{\"services\": [], \"services\": []}|line 1, column 18: 'services' is given twice",
                 "services:\u00a0x\\na: b|line 1 has a no-break space",

@@ -72,7 +72,8 @@ class ServiceConfigTest {
                 minute,
                 only(web, Map.of("ROLLCALL_APP_WARM_UP", "1m")).attributes().warmUp());
         byte[] body = "{\"port\":80,\"weight\":9,\"warm-up\":\"60s\"}".getBytes(StandardCharsets.UTF_8);
-        var refused = assertThrows(InvalidServiceException.class, () -> ServiceConfig.ofRequest(body, "web", "w"));
+        var refused =
+                assertThrows(InvalidServiceException.class, () -> ServiceConfig.ofRequest(body, false, "web", "w"));
         assertTrue(String.valueOf(refused.getMessage()).contains("the weight 9 is too small"));
         assertRefused("--service-address 0.0.0.0", "wildcard address");
         assertRefused("--service-warm-up 2h", "warm-up of 7200s is out of range");

@@ -31,6 +31,7 @@ import dev.rollcall.registry.platform.heap.HeapShares;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -44,6 +45,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -174,8 +176,10 @@ public final class InstanceRoutes {
             case "agent" -> Registrar.IdScope.AGENT;
             default -> throw RequestBody.invalid("scope has to be service or agent");
         };
+        String type = context.request().getHeader(HttpHeaders.CONTENT_TYPE);
+        boolean isYaml = type != null && type.toLowerCase(Locale.ROOT).contains("yaml");
         ServiceDefinition definition =
-                ServiceConfig.ofRequest(body, context.pathParam("name"), context.pathParam("id"));
+                ServiceConfig.ofRequest(body, isYaml, context.pathParam("name"), context.pathParam("id"));
         return registrar
                 .register(permit(context), definition, scope, false)
                 .map(found ->

@@ -242,7 +242,7 @@ class JdkClientIT {
             Await.until("the agent is ready", () -> secure.log().contains("ready to serve"));
 
             for (String identity : identities) {
-                Path own = Files.writeString(directory.resolve("own.pem"), identity, StandardCharsets.UTF_16);
+                Path own = Files.writeString(directory.resolve("own.pem"), "\uFEFF" + identity.replace("\n", "\r\n"));
                 Path ca = Files.write(
                         directory.resolve("ca.pem"), Files.readAllBytes(certificates.resolve("other-ca.pem")));
                 try (Rollcall rollcall =
@@ -257,6 +257,10 @@ class JdkClientIT {
                 String refusal = assertThrows(RegistrationException.class, () -> rollcall.register(instance("web", 1)))
                         .toString();
                 assertTrue(refusal.contains("missing.pem does not exist"), refusal);
+                Files.writeString(directory.resolve("missing.pem"), trusted, StandardCharsets.UTF_16);
+                refusal = assertThrows(RegistrationException.class, () -> rollcall.register(instance("web", 1)))
+                        .toString();
+                assertTrue(refusal.contains("convert it from UTF-16"), refusal);
             }
         }
     }

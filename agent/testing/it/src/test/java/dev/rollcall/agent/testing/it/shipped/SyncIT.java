@@ -25,7 +25,6 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -339,7 +338,7 @@ class SyncIT {
             }
             api.install("narrow", json("{'sync':{'enabled':true,'services':['*'],'namespaces':['default']}}"));
             Path config = api.kubeconfig(api.token("default", "narrow-sync"));
-            Files.writeString(config, Files.readString(config), StandardCharsets.UTF_16);
+            Files.writeString(config, "\uFEFF" + Files.readString(config).replace("\n", "\r\n"));
             startSync(resolver, "--namespaces=closed,default", "--kubeconfig=" + config)
                     .awaitReady();
             for (String name : List.of("lost", "named")) {
