@@ -1,16 +1,3 @@
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipFile;
 
 /** Writes a directory of licence texts for each third-party jar. Run in deploy, with the arguments INSTALLATION and OUTPUT. */
 final class Collect {
@@ -20,7 +7,7 @@ final class Collect {
 
     /** The texts that jars lack, by a pattern for the start of their names. */
     private static final Map<String, List<String>> ADDED = Map.of(
-            "hazelcast|jackson-dataformat-yaml|jjwt|jspecify|picocli|prometheus|snakeyaml|vertx", List.of(APACHE),
+            "hazelcast|jjwt|jspecify|picocli|prometheus|snakeyaml|vertx", List.of(APACHE),
             "kubernetes|zjsonpatch", List.of(APACHE),
             "logback", List.of("licenses/logback.txt"),
             "netty", List.of(APACHE, "licenses/netty.txt"),

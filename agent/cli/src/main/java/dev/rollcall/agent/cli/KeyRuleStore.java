@@ -7,6 +7,7 @@ import dev.rollcall.agent.transport.call.EtcdMethod;
 import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.agent.transport.call.TokenFormats;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.KeyRule;
 import dev.rollcall.storage.api.EtcdError;
@@ -48,7 +49,7 @@ record KeyRuleStore(AuthCommand.Change command) {
                 return new Stored(
                         KeyRule.decode(found.get(0).getValue().toStringUtf8()),
                         found.get(0).getModRevision(),
-                        new JsonReader(JsonReader.parseObject("the report", report.isEmpty() ? "{}" : report)));
+                        new JsonReader(JsonInput.object("the report", report.isEmpty() ? "{}" : report)));
             } catch (InvalidServiceException invalid) {
                 throw new CommandException("a key below rollcall/frameworks/ is not valid (" + invalid.getMessage()
                         + "): correct or delete it with 'rollcall kv'");

@@ -9,6 +9,7 @@ import dev.rollcall.agent.storeclient.identity.TrustClient;
 import dev.rollcall.agent.transport.net.StoreEndpoint;
 import dev.rollcall.agent.transport.tls.HolderKey;
 import dev.rollcall.client.syntax.Labels;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.SiteCopy;
@@ -224,7 +225,7 @@ final class SiteAddCommand extends SiteCommand.Change {
         String last = "";
         for (int polls = 0; polls < MAX_POLLS && !interrupted; polls++) {
             String value = get(SiteLink.REPORTS + site);
-            JsonReader report = new JsonReader(JsonReader.parseObject("the report", value.isEmpty() ? "{}" : value));
+            JsonReader report = new JsonReader(JsonInput.object("the report", value.isEmpty() ? "{}" : value));
             if (report.longNumber("definition") >= revision
                     && (report.flag("copied") || !report.text("problem").isEmpty())) {
                 return report;

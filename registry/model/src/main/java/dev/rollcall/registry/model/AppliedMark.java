@@ -38,7 +38,7 @@ public record AppliedMark(Setting setting, String user, String reason) {
         String[] parts = key.startsWith(PREFIX) ? key.substring(PREFIX.length()).split("/", 2) : new String[0];
         try {
             Validation.check(parts.length == 2, "it is no mark");
-            JsonReader json = new JsonReader(JsonReader.parseObject("it", value));
+            JsonReader json = new JsonReader(JsonInput.object("it", value));
             Setting setting = new Setting(
                     Setting.Kind.parse(parts[0]),
                     parts[1],

@@ -103,7 +103,7 @@ final class AttributesJson {
     }
 
     static ServiceAttributes withConsul(ServiceAttributes attributes, String text) {
-        return withConsul(attributes, text.isEmpty() ? new JsonObject() : JsonReader.parseObject("consul", text));
+        return withConsul(attributes, text.isEmpty() ? new JsonObject() : JsonInput.object("consul", text));
     }
 
     /** Takes the typed fields out of the object {@code consul}. The rest is the extension. */

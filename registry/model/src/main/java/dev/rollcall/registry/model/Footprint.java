@@ -59,20 +59,20 @@ public final class Footprint {
                 + of(details.override());
         long json = JSON_BYTES
                 + 3L * references
-                + JsonSize.of(instance.zone())
+                + inJson(instance.zone())
                 + of(details.attributes())
-                + JsonSize.of(details.attributes().name())
-                + JsonSize.of(details.attributes().id())
-                + JsonSize.of(details.node());
+                + inJson(details.attributes().name())
+                + inJson(details.attributes().id())
+                + inJson(details.node());
         for (String tag : instance.tags()) {
-            json += JsonSize.of(tag);
+            json += inJson(tag);
         }
         for (Map.Entry<String, String> pair : instance.meta().entrySet()) {
-            json += JsonSize.of(pair.getKey()) + JsonSize.of(pair.getValue());
+            json += inJson(pair.getKey()) + inJson(pair.getValue());
         }
         for (CheckSummary check : details.checks()) {
             own += ENTRY_BYTES + of(check.id());
-            json += ENTRY_BYTES + JsonSize.of(check.name()) + JsonSize.of(check.type()) + JsonSize.of(check.output());
+            json += ENTRY_BYTES + inJson(check.name()) + inJson(check.type()) + inJson(check.output());
         }
         return Math.max(own, json);
     }
@@ -156,8 +156,26 @@ public final class Footprint {
     public static long of(String... texts) {
         long bytes = 0;
         for (String text : texts) {
-            bytes += text.isEmpty() ? 0 : STRING_BYTES + JsonSize.of(text);
+            bytes += text.isEmpty() ? 0 : STRING_BYTES + inJson(text);
         }
         return bytes;
+    }
+
+    /** Returns an upper bound of the bytes of a text, in a JSON string and in the heap. */
+    static long inJson(String text) {
+        long bytes = 0;
+        boolean wide = false;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            wide |= c > 0xff;
+            if (c < ' ') {
+                bytes += 6;
+            } else if (c < 0x80) {
+                bytes += c == '"' || c == '\\' ? 2 : 1;
+            } else {
+                bytes += c < 0x800 ? 2 : 3;
+            }
+        }
+        return wide ? Math.max(bytes, 2L * text.length()) : bytes;
     }
 }

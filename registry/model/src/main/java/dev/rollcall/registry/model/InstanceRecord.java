@@ -137,7 +137,7 @@ public final class InstanceRecord {
         }
         ServiceInstance instance;
         try {
-            instance = RecordDecoder.decode(JsonReader.parseObject("it", value));
+            instance = RecordDecoder.decode(JsonInput.object("it", value));
         } catch (InvalidServiceException invalid) {
             throw new InvalidServiceException(
                     "record " + key + " is not a valid instance record: " + invalid.getMessage());

@@ -1,8 +1,5 @@
 package dev.rollcall.registry.model;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParseException;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -26,19 +23,6 @@ public class JsonReader {
 
     public JsonReader(JsonObject json) {
         this.json = json;
-    }
-
-    /** Parses an untrusted text within the limits of {@link JsonSize}. {@code what} names it in errors. */
-    public static JsonObject parseObject(String what, String text) {
-        JsonSize.require(what, text);
-        try {
-            return new JsonObject(text);
-        } catch (DecodeException malformed) {
-            // The parser's own message would quote the text, which may have secrets.
-            JsonLocation at = malformed.getCause() instanceof JsonParseException syntax ? syntax.getLocation() : null;
-            String place = at == null ? "" : " (line " + at.getLineNr() + ", column " + at.getColumnNr() + ")";
-            throw new InvalidServiceException(what + " is not a JSON object" + place);
-        }
     }
 
     /** Returns the beginning of a caller's text, for a message. */

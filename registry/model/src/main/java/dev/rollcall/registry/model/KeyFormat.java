@@ -190,7 +190,7 @@ public enum KeyFormat {
     }
 
     private static GoJson json(String value, String required) {
-        GoJson json = new GoJson(JsonReader.parseObject("the value", value));
+        GoJson json = new GoJson(JsonInput.object("the value", value));
         json.require(required);
         return json;
     }

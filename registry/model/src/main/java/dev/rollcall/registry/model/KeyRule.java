@@ -153,7 +153,7 @@ public record KeyRule(
     /** Returns no rules for an empty text. */
     public static List<KeyRule> decode(String value) {
         checkLength("the list of rules", value, MAX_CHARACTERS);
-        JsonReader all = new JsonReader(JsonReader.parseObject("the list of rules", value.isEmpty() ? "{}" : value));
+        JsonReader all = new JsonReader(JsonInput.object("the list of rules", value.isEmpty() ? "{}" : value));
         List<KeyRule> rules =
                 all.children("rules").stream().map(KeyRule::decode).toList();
         checkCount("rules", rules.size(), MAX_RULES);

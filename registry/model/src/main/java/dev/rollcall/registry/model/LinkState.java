@@ -46,7 +46,7 @@ public record LinkState(Phase phase, long sinceMs, String problem, List<String> 
     /** An invalid value counts as a new link, until the importer replaces it. */
     public static LinkState decode(String value) {
         try {
-            JsonReader json = new JsonReader(JsonReader.parseObject("it", value));
+            JsonReader json = new JsonReader(JsonInput.object("it", value));
             Phase phase = Phase.valueOf(json.text("state").toUpperCase(Locale.ROOT));
             return new LinkState(phase, json.longNumber("sinceMs"), json.text("problem"), json.texts("incomplete"));
         } catch (InvalidServiceException | IllegalArgumentException invalid) {

@@ -42,7 +42,7 @@ public record NodeState(
     /** A check of a node. Longer texts are truncated. */
     public record Check(String id, String name, String type, Status status, String notes, String output) {
         public Check {
-            boolean fits = !id.isEmpty() && JsonSize.of(id) <= MAX_ID_BYTES;
+            boolean fits = !id.isEmpty() && Footprint.inJson(id) <= MAX_ID_BYTES;
             check(fits, "the id of a check of a node has 1 to " + MAX_ID_BYTES + " bytes");
             id = id.equals(STORED_AGENT_CHECK) ? AGENT_CHECK : id;
             name = truncated(name, MAX_ID_BYTES);
@@ -75,7 +75,7 @@ public record NodeState(
         }
         check(pairs.size() <= MAX_PAIRS, "%s cannot contain more than " + MAX_PAIRS + " key/value pairs", what);
         long bytes = pairs.entrySet().stream()
-                .mapToLong(pair -> JsonSize.of(pair.getKey()) + JsonSize.of(pair.getValue()))
+                .mapToLong(pair -> Footprint.inJson(pair.getKey()) + Footprint.inJson(pair.getValue()))
                 .sum();
         boolean valid = bytes <= MAX_PAIR_BYTES && !pairs.containsKey("");
         check(valid, "%s cannot contain an empty key, or more than " + MAX_PAIR_BYTES + " bytes", what);
@@ -84,7 +84,7 @@ public record NodeState(
 
     private static String truncated(String text, int maxBytes) {
         String kept = text;
-        while (JsonSize.of(kept) > maxBytes) {
+        while (Footprint.inJson(kept) > maxBytes) {
             int length = Math.min(maxBytes, kept.length() * 3 / 4);
             kept = kept.substring(0, Character.isHighSurrogate(kept.charAt(length - 1)) ? length - 1 : length);
         }
@@ -135,7 +135,7 @@ public record NodeState(
      * @throws InvalidServiceException if the text is not valid
      */
     public static NodeState decode(String text) {
-        return text.isEmpty() ? NONE : decode(JsonReader.parseObject("node", text));
+        return text.isEmpty() ? NONE : decode(JsonInput.object("node", text));
     }
 
     /** @throws InvalidServiceException if a field is not valid */

@@ -70,8 +70,8 @@ final class ServiceLimits {
     static void requireChecks(List<CheckDefinition> checks) {
         long bytes = 0;
         for (CheckDefinition check : checks) {
-            bytes += Math.max(2L * DnsLabel.MAX_LENGTH, JsonSize.of(check.id()))
-                    + JsonSize.of(check.name().isEmpty() ? check.target() : check.name())
+            bytes += Math.max(2L * DnsLabel.MAX_LENGTH, Footprint.inJson(check.id()))
+                    + Footprint.inJson(check.name().isEmpty() ? check.target() : check.name())
                     + check.type().text().length();
         }
         requireChecks(checks.size(), bytes);
@@ -80,7 +80,8 @@ final class ServiceLimits {
     static void require(InstanceDetails details) {
         checkLength("reason", details.reason(), MAX_DETAIL_CHARACTERS);
         long bytes = details.checks().stream()
-                .mapToLong(check -> JsonSize.of(check.id()) + JsonSize.of(check.name()) + JsonSize.of(check.type()))
+                .mapToLong(check ->
+                        Footprint.inJson(check.id()) + Footprint.inJson(check.name()) + Footprint.inJson(check.type()))
                 .sum();
         requireChecks(details.checks().size(), bytes);
     }

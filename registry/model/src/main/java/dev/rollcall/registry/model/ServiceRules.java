@@ -46,7 +46,7 @@ public record ServiceRules(Split split, @Nullable Failover failover, String user
         try {
             Validation.check(
                     value.length() <= MAX_CHARACTERS, "the record has more than %s characters", MAX_CHARACTERS);
-            JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("split");
+            JsonReader json = new JsonReader(JsonInput.object("the record", value)).require("split");
             Failover failover = json.has("failover") ? Failover.decode(json.child("failover")) : null;
             return new ServiceRules(
                     Split.decode(json.object("split")),

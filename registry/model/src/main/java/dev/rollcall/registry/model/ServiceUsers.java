@@ -68,7 +68,7 @@ public record ServiceUsers(long agents, Map<String, Long> popular, long others) 
         try {
             Validation.check(
                     value.length() <= MAX_CHARACTERS, "the record has more than %s characters", MAX_CHARACTERS);
-            JsonReader json = new JsonReader(JsonReader.parseObject("the record", value)).require("agents", "others");
+            JsonReader json = new JsonReader(JsonInput.object("the record", value)).require("agents", "others");
             Map<String, Long> popular = new TreeMap<>();
             JsonReader counts = json.child("popular");
             counts.source().fieldNames().forEach(service -> popular.put(service, counts.longNumber(service)));

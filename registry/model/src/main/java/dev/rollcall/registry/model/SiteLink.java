@@ -38,7 +38,7 @@ public record SiteLink(
 
     /** Reads the result of {@link #encode}, or throws {@link InvalidServiceException}. */
     public static SiteLink decode(String value) {
-        return decode(new JsonReader(JsonReader.parseObject("the link", value)));
+        return decode(new JsonReader(JsonInput.object("the link", value)));
     }
 
     /** Also reads the result of {@link #withoutSecrets}. */

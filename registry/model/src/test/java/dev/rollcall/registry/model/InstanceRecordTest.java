@@ -188,7 +188,7 @@ class InstanceRecordTest {
     void rejectsLargeValuesBeforeTheyAreParsed() {
         Map.of(
                         "{\"tags\":[" + "\"a\",".repeat(350_000), "larger than 1048576",
-                        "{\"other\":[" + "{},".repeat(30_000), "more than 20000 values",
+                        "{\"other\":[" + "{},".repeat(30_000), "more than 40000 names and values",
                         "{\"consul\":" + "[".repeat(65), "more than 64 levels")
                 .forEach((value, expected) -> {
                     String message = assertThrows(

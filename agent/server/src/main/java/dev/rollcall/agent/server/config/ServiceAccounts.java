@@ -3,6 +3,7 @@ package dev.rollcall.agent.server.config;
 import dev.rollcall.agent.transport.call.Roles;
 import dev.rollcall.client.syntax.Labels;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.platform.settings.TextFile;
 import dev.rollcall.storage.api.Role;
@@ -27,8 +28,8 @@ public record ServiceAccounts(String voters, Map<String, List<Role>> hosts) {
     /** Reads the file of {@code --service-accounts-file}. */
     public static ServiceAccounts parse(Path file, byte[] content) throws IOException {
         try {
-            JsonReader all = known(
-                    new JsonReader(JsonReader.parseObject("it", TextFile.decode(file, content))), "voters", "hosts");
+            JsonReader all =
+                    known(new JsonReader(JsonInput.object("it", TextFile.decode(file, content))), "voters", "hosts");
             if (!all.text("voters").matches(PART + "/" + PART)) {
                 throw new IllegalArgumentException("voters is not of the form NAMESPACE/ACCOUNT");
             }

@@ -5,6 +5,7 @@ import dev.rollcall.agent.store.etcd.auth.AccountTokens;
 import dev.rollcall.agent.storeclient.identity.InvitationLine;
 import dev.rollcall.agent.transport.tls.TlsCredentials;
 import dev.rollcall.agent.transport.tls.TlsSettings;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
@@ -28,7 +29,7 @@ record KubernetesApi(Vertx vertx, KubernetesConfig config) {
     /** Returns what the voters have published; null if no cluster has been founded. */
     Future<@Nullable InvitationText> invitation() {
         return send(HttpMethod.GET, configMap(), "").map(body -> {
-            String line = new JsonReader(JsonReader.parseObject("the ConfigMap", body))
+            String line = new JsonReader(JsonInput.object("the ConfigMap", body))
                     .child("data")
                     .text(KEY);
             return line.isEmpty() ? null : InvitationLine.parse(line);

@@ -4,6 +4,7 @@ import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.AgentTrust;
 import dev.rollcall.registry.model.DnsLabel;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.json.JsonArray;
@@ -114,7 +115,7 @@ public record AgentRecord(
             return null;
         }
         try {
-            JsonReader json = new JsonReader(JsonReader.parseObject("it", value)).require("instances");
+            JsonReader json = new JsonReader(JsonInput.object("it", value)).require("instances");
             return new AgentRecord(
                     new AgentIdentity(json.text("id"), 0).id(),
                     text(json, "address"),

@@ -4,6 +4,7 @@ import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.AgentIdentity;
 import dev.rollcall.registry.model.HostPort;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.NodeState;
 import io.vertx.core.json.JsonObject;
@@ -54,7 +55,7 @@ public record ExternalNode(String name, String address, NodeState state) {
             return null;
         }
         try {
-            JsonReader json = new JsonReader(JsonReader.parseObject("it", pair.value()));
+            JsonReader json = new JsonReader(JsonInput.object("it", pair.value()));
             ExternalNode node =
                     new ExternalNode(json.text("name"), json.text("address"), NodeState.decode(json.text("state")));
             return pair.key().equals(key(node.name())) ? node : null;

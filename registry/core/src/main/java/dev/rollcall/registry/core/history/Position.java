@@ -2,6 +2,7 @@ package dev.rollcall.registry.core.history;
 
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.json.JsonObject;
 
@@ -33,7 +34,7 @@ record Position(long revision, int partial, long sequence, int instances) {
 
     static Position decode(Pair pair) {
         try {
-            JsonReader json = new JsonReader(JsonReader.parseObject("it", pair.value()))
+            JsonReader json = new JsonReader(JsonInput.object("it", pair.value()))
                     .require("revision", "partial", "sequence", "instances");
             long revision = json.longNumber("revision");
             long sequence = json.longNumber("sequence");

@@ -4,6 +4,7 @@ import dev.rollcall.registry.core.store.KeyValue;
 import dev.rollcall.registry.core.store.KeyValue.Compare;
 import dev.rollcall.registry.core.store.KeyValue.Put;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
@@ -39,8 +40,7 @@ record ImportState(String identity, long expireAfterMs, long goneSinceMs, Map<St
     /** Returns {@link #NONE} for an invalid value, so that the importer replaces it. */
     static ImportState decode(String value) {
         try {
-            JsonReader json =
-                    new JsonReader(JsonReader.parseObject("it", value.length() > MAX_CHARACTERS ? "{}" : value));
+            JsonReader json = new JsonReader(JsonInput.object("it", value.length() > MAX_CHARACTERS ? "{}" : value));
             long expireAfterMs = json.number("expireAfterMs", NONE.expireAfterMs, 1, MAX_MS);
             long goneSinceMs = json.number("goneSinceMs", 0, 0, MAX_MS);
             return new ImportState(json.text("identity"), expireAfterMs, goneSinceMs, json.textMap("notes"));

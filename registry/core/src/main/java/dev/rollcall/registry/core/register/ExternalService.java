@@ -18,6 +18,7 @@ import dev.rollcall.registry.model.InstanceOrigin;
 import dev.rollcall.registry.model.InstanceOverride;
 import dev.rollcall.registry.model.InstanceUsers;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.Liveness;
 import dev.rollcall.registry.model.NodeState;
@@ -200,7 +201,7 @@ public record ExternalService(
 
     /** @throws InvalidServiceException if the value is not valid, or does not match its key */
     public static ExternalService decode(KeyValue.Pair pair) {
-        JsonObject encoded = JsonReader.parseObject("it", requireSize(pair.value()));
+        JsonObject encoded = JsonInput.object("it", requireSize(pair.value()));
         JsonReader json = new JsonReader(encoded);
         if (!json.has("addressInherited")) {
             // Stored form: in 0.2.0, each service at the address of its node moves with it.

@@ -19,7 +19,7 @@ import dev.rollcall.agent.transport.http.request.ApiRequest;
 import dev.rollcall.registry.core.store.HostLookup;
 import dev.rollcall.registry.core.table.Lookup;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.metrics.Metrics;
 import dev.rollcall.registry.platform.settings.TextFile;
@@ -310,7 +310,7 @@ public final class EurekaRoutes {
             return new BodyReader(memory, maxBytes).readInflated(context, bytes -> {
                 String text = text(bytes).stripLeading();
                 return handler.apply(
-                        new Fields(text.startsWith("<") ? Xml.decode(text) : JsonReader.parseObject("the body", text)));
+                        new Fields(text.startsWith("<") ? Xml.decode(text) : JsonInput.object("the body", text)));
             });
         }
 

@@ -11,6 +11,7 @@ import dev.rollcall.registry.core.store.mirror.TimedStore;
 import dev.rollcall.registry.core.table.records.RecordReader.InstanceName;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.ServiceAttributes;
 import dev.rollcall.registry.model.ServiceInstance;
@@ -44,7 +45,7 @@ final class Aliases {
             return null;
         }
         try {
-            String name = new JsonReader(JsonReader.parseObject("it", pair.value())).text(FIELD);
+            String name = new JsonReader(JsonInput.object("it", pair.value())).text(FIELD);
             return InstanceName.of(InstanceRecord.INSTANCES + name);
         } catch (InvalidServiceException foreign) {
             return null;

@@ -3,6 +3,7 @@ package dev.rollcall.registry.core.table.records;
 import dev.rollcall.registry.core.store.KeyValue.Pair;
 import dev.rollcall.registry.model.InstanceRecord;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
 import dev.rollcall.registry.model.ServiceInstance;
 import dev.rollcall.registry.model.ServiceRules;
@@ -227,7 +228,7 @@ public record SavedListsFile(Path path, int maxBytes) {
             throw new IOException("the file has the format of another version");
         }
         String first = Objects.toString(lines.readLine(), "");
-        Header header = Header.decode(new JsonReader(JsonReader.parseObject("its header", first)));
+        Header header = Header.decode(new JsonReader(JsonInput.object("its header", first)));
         Map<String, Map<String, List<Pair>>> bySite = new TreeMap<>();
         List<Pair> list = null;
         boolean allServices = false;

@@ -99,7 +99,7 @@ class FieldsTest {
             'Partition':'p'                          | Partition is not supported
             'Weights':{'Passing':0,'Warning':1}      | Invalid Weights
             'Tags':['a'],'tags':['b']                | is repeated
-            'Check':{'TTL':'1s'},'Check':{}          | is repeated
+            'Check':{'TTL':'1s'},'Check':{}          | is given twice
             'Weights':{'Passing':-1}                 | Invalid Weights
             'Weights':{'Passing':1,'Warning':65536}  | Invalid Weights
             'Weights':{'Pasing':2}                   | unknown field "Pasing"

@@ -1,13 +1,11 @@
 package dev.rollcall.agent.adapters.http.discovery;
 
 import dev.rollcall.agent.transport.http.body.RejectedException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.platform.settings.ConfigException;
 import dev.rollcall.registry.platform.settings.GoDuration;
-import dev.rollcall.registry.platform.settings.YamlNode;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
@@ -21,22 +19,7 @@ public final class RequestBody extends JsonReader {
     }
 
     public static RequestBody parse(Buffer body, List<String> fields) {
-        JsonObject json = parseObject("the body", body.length() == 0 ? "{}" : body.toString());
-        if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
-            throw invalid("a text contains half of a surrogate pair");
-        }
-        if (!json.isEmpty()) {
-            refuseRepeatedKeys(body);
-        }
-        return new RequestBody(json, fields);
-    }
-
-    private static void refuseRepeatedKeys(Buffer body) {
-        try {
-            YamlNode.parseBody(body.toString());
-        } catch (ConfigException e) {
-            throw invalid(e.line());
-        }
+        return new RequestBody(JsonInput.objectOfRequest(body.getBytes()), fields);
     }
 
     public static RejectedException invalid(String problem) {

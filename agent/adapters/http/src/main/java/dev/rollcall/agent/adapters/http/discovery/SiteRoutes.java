@@ -12,7 +12,7 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.core.table.Sites;
 import dev.rollcall.registry.core.table.records.NotLoadedException;
 import dev.rollcall.registry.model.Failover;
-import dev.rollcall.registry.model.JsonReader;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.LinkState;
 import dev.rollcall.registry.model.ServiceRules;
 import dev.rollcall.registry.model.SiteDirectory;
@@ -78,7 +78,7 @@ public record SiteRoutes(Lookup table, Sites linked, Catalog catalog, KeyValue s
                         SiteLink.REPORTS, SiteLink.REPORTS + '~', SiteDirectory.MAX_LINKS, false, 0, true))
                 .timeout(REPORTS_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .map(page -> page.pairs().stream()
-                        .collect(Collectors.toMap(Pair::key, pair -> JsonReader.parseObject("it", pair.value()))))
+                        .collect(Collectors.toMap(Pair::key, pair -> JsonInput.object("it", pair.value()))))
                 .otherwise(Map.of());
     }
 

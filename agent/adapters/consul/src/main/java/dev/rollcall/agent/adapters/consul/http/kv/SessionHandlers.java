@@ -9,13 +9,10 @@ import dev.rollcall.agent.transport.http.body.BodyMemory;
 import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.JsonSize;
+import dev.rollcall.registry.model.JsonInput;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.RoutingContext;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +27,8 @@ record SessionHandlers(Sessions sessions, QueryRunner queries, BodyMemory memory
 
     private static JsonObject parse(byte[] body) {
         try {
-            JsonSize.require("the body", new String(body, StandardCharsets.UTF_8));
-            return body.length == 0 ? new JsonObject() : new JsonObject(Buffer.buffer(body));
-        } catch (DecodeException | InvalidServiceException malformed) {
+            return JsonInput.objectOfRequest(body);
+        } catch (InvalidServiceException malformed) {
             throw new RejectedException(400, "Request decode failed: " + malformed.getMessage());
         }
     }

@@ -6,7 +6,7 @@ import dev.rollcall.agent.adapters.consul.http.request.JsonBody;
 import dev.rollcall.agent.adapters.consul.txn.Operation;
 import dev.rollcall.agent.transport.http.body.RejectedException;
 import dev.rollcall.registry.model.InvalidServiceException;
-import dev.rollcall.registry.model.JsonSize;
+import dev.rollcall.registry.model.JsonInput;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +24,7 @@ final class TxnBody {
     /** @throws RejectedException if the body is malformed, too long, or has operations on anything but keys */
     static List<Operation> parse(byte[] body) {
         try {
-            JsonArray list = list(new String(body, StandardCharsets.UTF_8));
+            JsonArray list = list(body);
             if (list.size() > MAX_OPERATIONS) {
                 throw new RejectedException(
                         413, "Transaction contains too many operations (" + list.size() + " > " + MAX_OPERATIONS + ")");
@@ -42,9 +42,8 @@ final class TxnBody {
         }
     }
 
-    private static JsonArray list(String text) {
-        JsonSize.require("the body", text);
-        Object json = JsonBody.decode(text.startsWith("\uFEFF") ? text.substring(1) : text);
+    private static JsonArray list(byte[] body) {
+        Object json = JsonInput.ofRequest(body);
         // Consul's Go client sends a list without elements as null.
         if (json != null && !(json instanceof JsonArray)) {
             throw malformed("use a list of operations, such as [{\"KV\":{\"Verb\":\"get\",\"Key\":\"a\"}}]");

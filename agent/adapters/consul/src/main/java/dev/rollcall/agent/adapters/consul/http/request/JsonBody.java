@@ -1,23 +1,19 @@
 package dev.rollcall.agent.adapters.consul.http.request;
 
-import com.fasterxml.jackson.core.JsonParser;
 import dev.rollcall.agent.adapters.consul.Scopes;
 import dev.rollcall.agent.transport.http.body.BodyReader;
 import dev.rollcall.registry.model.InvalidServiceException;
+import dev.rollcall.registry.model.JsonInput;
 import dev.rollcall.registry.model.JsonReader;
-import dev.rollcall.registry.model.JsonSize;
 import dev.rollcall.registry.platform.settings.GoDuration;
 import dev.rollcall.registry.platform.settings.Spelling;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.vertx.core.json.jackson.JacksonCodec;
 import io.vertx.ext.web.RoutingContext;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -81,37 +77,15 @@ public final class JsonBody extends JsonReader {
 
     /** @throws InvalidServiceException if the body is not a JSON object */
     public static JsonBody parse(Buffer bytes) {
-        String text = bytes.toString();
-        JsonSize.require("the body", text);
-        if (!(decode(text) instanceof JsonObject json)) {
-            throw new InvalidServiceException("Request decode failed: the body is not a JSON object");
-        }
-        boolean plainAscii = !text.contains("\\u")
-                && text.getBytes(StandardCharsets.UTF_8).length == text.length()
-                && text.indexOf(0) < 0;
-        // Responses could not contain such a text, so that clients could not deregister its service.
-        if (!plainAscii && !StandardCharsets.UTF_8.newEncoder().canEncode(json.encode())) {
-            throw new InvalidServiceException(
-                    "Request decode failed: a string contains half of a surrogate pair, such as \\ud800");
-        }
-        return new JsonBody(json);
-    }
-
-    /**
-     * Decodes any JSON value.
-     *
-     * @throws InvalidServiceException if the text is not JSON, or has a field twice, of which one would be lost
-     */
-    public static @Nullable Object decode(String text) {
         try {
-            JsonParser parser = JacksonCodec.createParser(text).enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
-            return JacksonCodec.fromParser(parser, Object.class);
-        } catch (DecodeException malformed) {
-            throw new InvalidServiceException("Request decode failed: "
-                    + (String.valueOf(malformed.getMessage()).startsWith("Duplicate field")
-                            ? "a field is repeated: give it once, or use a list such as Checks"
-                            : "the body is not a JSON object or list"));
+            // As in Consul, bytes that are not UTF-8 are replaced.
+            if (JsonInput.ofRequest(bytes.toString()) instanceof JsonObject json) {
+                return new JsonBody(json);
+            }
+        } catch (InvalidServiceException e) {
+            throw new InvalidServiceException("Request decode failed: " + e.getMessage());
         }
+        throw new InvalidServiceException("Request decode failed: the body is not a JSON object");
     }
 
     public static String normalized(String name) {
