@@ -70,6 +70,16 @@ class GrpcCheckTest {
     }
 
     @Test
+    void otherServerOfHttp2FailsAtOnce() {
+        int port = Await.value(vertx.createHttpServer()
+                        .requestHandler(request -> request.response().end("<html>"))
+                        .listen(0, "127.0.0.1"))
+                .actualPort();
+        String output = check(port, "", null, Status.CRITICAL).output();
+        assertTrue(output.contains("gRPC"), output);
+    }
+
+    @Test
     void usesTls() throws IOException {
         int port = serve(TlsServerCredentials.create(CERTIFICATE, CERTIFICATE));
         assertEquals(

@@ -1,5 +1,8 @@
 package dev.rollcall.registry.core.checks;
 
+import com.google.protobuf.Int32Value;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.StringValue;
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.storage.api.GrpcStatus;
 import io.vertx.core.Future;
@@ -10,15 +13,15 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Calls {@code grpc.health.v1.Health/Check}. Both messages have a single field, so they are encoded here, without a gRPC client. */
+/**
+ * Calls {@code grpc.health.v1.Health/Check}, whose messages have the layout of a {@link StringValue} and an {@link Int32Value}. The gRPC
+ * client of Vert.x would log a stack trace for a response of another protocol, and never complete the call.
+ */
 final class GrpcHealthRequest {
     private static final int MAX_RESPONSE = 1_024;
     private static final int FRAME_HEADER = 5;
-    private static final int SERVICE_FIELD = 0x0a;
-    private static final int STATUS_FIELD = 0x08;
     private static final int SERVING = 1;
     private static final String[] STATUSES = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
 
@@ -40,18 +43,8 @@ final class GrpcHealthRequest {
 
     /** Encodes {@code HealthCheckRequest{service}} in a gRPC frame. */
     private static Buffer message(String service) {
-        Buffer message = Buffer.buffer();
-        if (!service.isEmpty()) {
-            byte[] name = service.getBytes(StandardCharsets.UTF_8);
-            message.appendByte((byte) SERVICE_FIELD);
-            int length = name.length;
-            while (length >= 0x80) {
-                message.appendByte((byte) (length | 0x80));
-                length >>>= 7;
-            }
-            message.appendByte((byte) length).appendBytes(name);
-        }
-        return Buffer.buffer().appendByte((byte) 0).appendInt(message.length()).appendBuffer(message);
+        byte[] message = StringValue.of(service).toByteArray();
+        return Buffer.buffer().appendByte((byte) 0).appendInt(message.length).appendBytes(message);
     }
 
     private static Future<CheckResult> read(HttpClientResponse response) {
@@ -92,7 +85,11 @@ final class GrpcHealthRequest {
 
     /** Decodes {@code HealthCheckResponse{status}} from a gRPC frame; a missing field is 0. */
     private static int servingStatus(Buffer body) {
-        boolean hasStatus = body.length() >= FRAME_HEADER + 2 && body.getByte(FRAME_HEADER) == STATUS_FIELD;
-        return hasStatus ? body.getByte(FRAME_HEADER + 1) : 0;
+        try {
+            return Int32Value.parseFrom(body.getBytes(Math.min(FRAME_HEADER, body.length()), body.length()))
+                    .getValue();
+        } catch (InvalidProtocolBufferException e) {
+            return 0;
+        }
     }
 }

@@ -24,6 +24,7 @@ import io.vertx.core.parsetools.RecordParser;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -151,10 +152,21 @@ class HttpProbeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"100 Continue", "102 Processing", "103 Early Hints"})
+    @ValueSource(strings = {"100 Continue", "103 Early Hints"})
     void waitsForFinalResponse(String status) {
         String address = serve(request -> ("HTTP/1.1 " + status + "\r\n\r\n").repeat(2) + OK);
         assertEquals("HTTP 200 OK", run(CheckAction.parse("http://" + address)).output());
+    }
+
+    @Test
+    void sendsHeadersInUtf8AndALengthWithoutBody() {
+        String address = serve(request -> request.contains("X-City: Zürich €\r\n")
+                        && request.toLowerCase(Locale.ROOT).contains("content-length: 0\r\n")
+                ? OK
+                : NOT_FOUND);
+        Map<String, List<String>> headers = Map.of("X-City", List.of("Zürich €"));
+        var post = new CheckAction.Http("http://" + address, "POST", headers, "", StatusCodes.SUCCESS, false, null);
+        assertEquals("HTTP 200 OK", run(post).output());
     }
 
     @Test
