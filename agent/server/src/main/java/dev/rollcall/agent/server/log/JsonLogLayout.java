@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.slf4j.event.KeyValuePair;
 
 /** Encodes log lines as JSON, one object per line, with the keys that etcd uses. */
@@ -28,7 +30,7 @@ final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
             object.writeStringField("caller", event.getLoggerName());
             object.writeStringField("thread", event.getThreadName());
             object.writeStringField("msg", event.getFormattedMessage());
-            for (KeyValuePair pair : TextLogLayout.pairs(event)) {
+            for (KeyValuePair pair : Objects.requireNonNullElse(event.getKeyValuePairs(), List.<KeyValuePair>of())) {
                 object.writeStringField(pair.key, String.valueOf(pair.value));
             }
             if (event.getThrowableProxy() != null) {

@@ -10,18 +10,18 @@ import ch.qos.logback.core.encoder.Encoder;
 import java.util.List;
 
 /**
- * Logback appender that passes lines to {@link LogWriter}s. Lines of level {@code info} and above are subject to {@link
+ * Logback appender that passes lines to {@link LogOutput}s. Lines of level {@code info} and above are subject to {@link
  * RepeatLimit}. Encodes on the caller's thread, because arguments may change afterwards.
  */
 final class LogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     private final Encoder<ILoggingEvent> encoder;
-    private final List<LogWriter> writers;
+    private final List<LogOutput> outputs;
     private final RepeatLimit repeats;
     private final RecentLines recent;
 
-    LogAppender(Encoder<ILoggingEvent> encoder, List<LogWriter> writers, RepeatLimit repeats, RecentLines recent) {
+    LogAppender(Encoder<ILoggingEvent> encoder, List<LogOutput> outputs, RepeatLimit repeats, RecentLines recent) {
         this.encoder = encoder;
-        this.writers = List.copyOf(writers);
+        this.outputs = List.copyOf(outputs);
         this.repeats = repeats;
         this.recent = recent;
     }
@@ -45,8 +45,8 @@ final class LogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         byte[] line = encoder.encode(event);
         recent.add(line);
         MonitorRoute.send(event);
-        for (LogWriter writer : writers) {
-            writer.offer(important, line);
+        for (LogOutput output : outputs) {
+            output.doAppend(new LogOutput.Line(line, important));
         }
     }
 

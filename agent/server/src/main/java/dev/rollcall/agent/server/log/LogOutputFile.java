@@ -3,9 +3,7 @@ package dev.rollcall.agent.server.log;
 import java.io.FileNotFoundException;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.channels.WritableByteChannel;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -13,20 +11,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Appends to a file, and opens it again after it was renamed or deleted, as by logrotate. Confined to its writer thread. */
-final class LogOutputFile implements WritableByteChannel {
+final class LogOutputFile extends OutputStream {
     private final Path path;
-    private FileChannel channel;
+    private OutputStream out;
     private @Nullable Object openedKey;
-    private boolean betweenLines = true;
 
     LogOutputFile(Path path) throws FileNotFoundException {
         this.path = path;
-        this.channel = open(path);
+        this.out = open(path);
         this.openedKey = key();
     }
 
-    private static FileChannel open(Path path) throws FileNotFoundException {
-        return new FileOutputStream(path.toFile(), true).getChannel();
+    private static OutputStream open(Path path) throws FileNotFoundException {
+        return new FileOutputStream(path.toFile(), true);
     }
 
     /** Identifies the file that has the name; null if there is none. */
@@ -39,19 +36,23 @@ final class LogOutputFile implements WritableByteChannel {
     }
 
     @Override
-    public int write(ByteBuffer bytes) throws IOException {
-        if (betweenLines && !Objects.equals(key(), openedKey)) {
+    public void write(int value) throws IOException {
+        out.write(value);
+    }
+
+    /** Writes a whole line. */
+    @Override
+    public void write(byte[] line, int offset, int length) throws IOException {
+        if (!Objects.equals(key(), openedKey)) {
             reopen();
         }
-        int count = channel.write(bytes);
-        betweenLines = count > 0 && bytes.get(bytes.position() - 1) == '\n';
-        return count;
+        out.write(line, offset, length);
     }
 
     private void reopen() throws IOException {
-        FileChannel renamed = channel;
+        OutputStream renamed = out;
         try {
-            channel = open(path);
+            out = open(path);
         } catch (FileNotFoundException e) {
             return; // the renamed file gets the lines until a new one can be created
         }
@@ -60,12 +61,7 @@ final class LogOutputFile implements WritableByteChannel {
     }
 
     @Override
-    public boolean isOpen() {
-        return channel.isOpen();
-    }
-
-    @Override
     public void close() throws IOException {
-        channel.close();
+        out.close();
     }
 }

@@ -81,7 +81,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
     private static Encoder<ILoggingEvent> encoder(LoggerContext context, LogFormat format) {
         LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
-        encoder.setLayout(format == LogFormat.JSON ? new JsonLogLayout() : new TextLogLayout());
+        encoder.setLayout(format == LogFormat.JSON ? new JsonLogLayout() : TextLog.layout(context));
         encoder.setCharset(StandardCharsets.UTF_8);
         encoder.setContext(context);
         encoder.start();

@@ -6,15 +6,16 @@ import ch.qos.logback.core.encoder.Encoder;
 import java.io.FileDescriptor;
 import java.io.FileNotFoundException;
 import java.io.FileOutputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +25,10 @@ import org.slf4j.LoggerFactory;
  * last lines are written.
  */
 public final class ProcessLog {
-    /** One writer per output, so that a blocked output does not delay the others. */
-    private static final Map<String, LogWriter> WRITERS = new ConcurrentHashMap<>();
+    /** Each has its own thread, so that a blocked output does not delay the others. */
+    private static final Map<String, LogOutput> OUTPUTS = new ConcurrentHashMap<>();
+
+    private static final LongAdder DROPPED = new LongAdder();
 
     private static final RecentLines RECENT = new RecentLines();
 
@@ -40,24 +43,24 @@ public final class ProcessLog {
      * @throws UncheckedIOException if a file cannot be opened; the message contains its name
      */
     public static synchronized Appender<ILoggingEvent> appender(Encoder<ILoggingEvent> encoder, List<String> outputs) {
-        if (WRITERS.isEmpty()) {
+        if (OUTPUTS.isEmpty()) {
             Runtime.getRuntime().addShutdownHook(new Thread(ProcessLog::flush, "log-flush"));
         }
-        List<LogWriter> writers = new ArrayList<>();
+        List<LogOutput> opened = new ArrayList<>();
         for (String output : outputs) {
-            writers.add(WRITERS.computeIfAbsent(
-                    output, name -> LogWriter.start(open(name), lines -> reportDropped(name, lines))));
+            opened.add(OUTPUTS.computeIfAbsent(
+                    output, name -> new LogOutput(encoder.getContext(), name, open(name), DROPPED)));
         }
         RepeatLimit limit = new RepeatLimit();
         repeats = limit;
-        return new LogAppender(encoder, writers, limit, RECENT);
+        return new LogAppender(encoder, opened, limit, RECENT);
     }
 
-    private static WritableByteChannel open(String output) {
+    private static OutputStream open(String output) {
         try {
             return switch (output) {
-                case "stderr" -> new FileOutputStream(FileDescriptor.err).getChannel();
-                case "stdout" -> new FileOutputStream(FileDescriptor.out).getChannel();
+                case "stderr" -> new FileOutputStream(FileDescriptor.err);
+                case "stdout" -> new FileOutputStream(FileDescriptor.out);
                 default -> new LogOutputFile(Path.of(output));
             };
         } catch (FileNotFoundException e) {
@@ -93,7 +96,7 @@ public final class ProcessLog {
 
     /** Returns the number of lines dropped because an output did not accept them. */
     public static long droppedLines() {
-        return WRITERS.values().stream().mapToLong(LogWriter::dropped).sum();
+        return DROPPED.sum();
     }
 
     /** Returns the number of lines suppressed by {@link RepeatLimit}. */
@@ -102,12 +105,9 @@ public final class ProcessLog {
         return limit == null ? 0 : limit.suppressed();
     }
 
-    static void flush() {
-        WRITERS.values().forEach(LogWriter::flush);
-    }
-
-    private static void reportDropped(String output, long lines) {
-        LoggerFactory.getLogger(ProcessLog.class)
-                .warn("log: dropped {} lines because {} did not accept them in time", lines, output);
+    /** Writes the queued lines, and ends the outputs. */
+    static synchronized void flush() {
+        OUTPUTS.values().forEach(LogOutput::stop);
+        OUTPUTS.clear();
     }
 }
