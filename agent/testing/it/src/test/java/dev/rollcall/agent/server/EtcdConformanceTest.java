@@ -102,7 +102,7 @@ class EtcdConformanceTest {
     @Test
     void gatewayReturnsTheBytesOfEtcd() throws Exception {
         if (SERVER.equals("etcd")) {
-            GatewayCases.checkEtcd(port);
+            GatewayCases.check(port);
         } else {
             GatewayCases.check(port);
         }

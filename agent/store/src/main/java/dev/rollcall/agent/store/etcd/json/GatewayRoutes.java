@@ -177,9 +177,8 @@ public final class GatewayRoutes {
     }
 
     private byte[] decode(GatewayMethod method, byte[] body) {
-        JsonSyntax.Value value = new JsonSyntax(body).next();
-        byte[] message =
-                value == null ? new byte[0] : JsonDecoder.decode(method.rpc().getInputType(), body, value);
+        byte[] message = Objects.requireNonNullElse(
+                new JsonDecoder(body).next(method.rpc().getInputType()), new byte[0]);
         if (message.length > maxMessageBytes) {
             String sizes = "(" + message.length + " vs. " + maxMessageBytes + ")";
             throw new EtcdException(GrpcStatus.RESOURCE_EXHAUSTED, "grpc: received message larger than max " + sizes);

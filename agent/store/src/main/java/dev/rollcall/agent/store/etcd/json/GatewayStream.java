@@ -95,29 +95,40 @@ final class GatewayStream implements StreamSink {
      */
     Future<Void> receive(byte[] text) {
         Promise<Void> received = Promise.promise();
-        receive(text, new JsonSyntax(text), received);
+        try {
+            receive(new JsonDecoder(text), received);
+        } catch (EtcdException notText) {
+            fail(notText);
+            received.complete();
+        }
         return received.future();
     }
 
-    private void receive(byte[] text, JsonSyntax syntax, Promise<Void> received) {
-        attempt(() -> receiveSome(text, syntax));
-        if (isReceiving() && syntax.hasNext()) {
-            vertx.setTimer(TURN_PAUSE_MS, next -> receive(text, syntax, received));
+    private void receive(JsonDecoder values, Promise<Void> received) {
+        if (receiveSome(values)) {
+            vertx.setTimer(TURN_PAUSE_MS, next -> receive(values, received));
         } else {
             received.complete();
         }
     }
 
-    private void receiveSome(byte[] text, JsonSyntax syntax) {
-        int bytes = 0;
-        for (int i = 0; i < TURN_MESSAGES && bytes < TURN_BYTES && isReceiving(); i++) {
-            JsonSyntax.Value value = syntax.next();
-            if (value == null) {
-                return;
+    /** Returns whether the text may have more messages for this stream. */
+    private boolean receiveSome(JsonDecoder values) {
+        try {
+            int bytes = 0;
+            for (int i = 0; i < TURN_MESSAGES && bytes < TURN_BYTES && isReceiving(); i++) {
+                long before = values.position();
+                byte[] message = values.next(method.rpc().getInputType());
+                if (message == null) {
+                    return false;
+                }
+                bytes += (int) (values.position() - before);
+                message(message);
             }
-            bytes += value.end() - value.start();
-            message(JsonDecoder.decode(method.rpc().getInputType(), text, value));
+        } catch (RuntimeException e) {
+            fail(Failures.asEtcd(e));
         }
+        return isReceiving();
     }
 
     private boolean isReceiving() {

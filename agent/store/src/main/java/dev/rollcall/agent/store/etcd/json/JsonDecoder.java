@@ -1,11 +1,13 @@
 package dev.rollcall.agent.store.etcd.json;
 
-import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.io.JsonEOFException;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -15,12 +17,12 @@ import dev.rollcall.storage.api.EtcdException;
 import dev.rollcall.storage.api.GrpcStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -28,12 +30,12 @@ import org.jspecify.annotations.Nullable;
  * Translates proto3 JSON into an encoded protobuf message, without the objects of the message. Accepts what etcd accepts:
  * field names as in the proto file or in camel case, numbers as text, names or numbers of enum values, and unknown fields.
  * Unlike etcd, it refuses an unknown name that is misspelt or states a condition, because the request would do something else.
- * Errors have the texts of Go's {@code protojson}, which etcd returns.
+ * Errors in fields have the texts of Go's {@code protojson}, which etcd returns.
  */
-record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
-    /** Without limits of its own: the size of the text is limited, and {@link JsonSyntax} limits its depth. */
-    private static final StreamReadConstraints UNLIMITED = StreamReadConstraints.builder()
-            .maxNestingDepth(Integer.MAX_VALUE)
+final class JsonDecoder {
+    /** The depth is that of etcd. The size of the text limits the rest. */
+    private static final StreamReadConstraints LIMITS = StreamReadConstraints.builder()
+            .maxNestingDepth(10_000)
             .maxNumberLength(Integer.MAX_VALUE)
             .maxNameLength(Integer.MAX_VALUE)
             .maxStringLength(Integer.MAX_VALUE)
@@ -41,7 +43,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
 
     private static final JsonFactory FACTORY = JsonFactory.builder()
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-            .streamReadConstraints(UNLIMITED)
+            .streamReadConstraints(LIMITS)
             .build();
     /** Limit of protobuf's parser, which reads the message next. */
     private static final int MAX_DEPTH = 100;
@@ -62,45 +64,57 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
     private static final BigInteger MIN_INT64 = BigInteger.valueOf(Long.MIN_VALUE);
     private static final BigInteger MAX_INT64 = BigInteger.valueOf(Long.MAX_VALUE);
 
-    /**
-     * Returns the encoded message.
-     *
-     * @param value position of valid JSON in the text
-     * @throws EtcdException if the JSON does not fit to the message
-     */
-    static byte[] decode(Descriptor type, byte[] text, JsonSyntax.Value value) {
+    private final JsonParser parser;
+
+    /** @param text JSON values, one after the other */
+    JsonDecoder(byte[] text) {
         try {
             // A shared factory would keep the field names, also unknown ones of any length.
-            JsonParser parser = FACTORY.copy().createParser(text, value.start(), value.end() - value.start());
-            return new JsonDecoder(text, value, parser).decode(type);
+            this.parser = FACTORY.copy().createParser(text);
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw invalid("invalid character: the body is not UTF-8");
         }
     }
 
-    private byte[] decode(Descriptor type) throws IOException {
-        ByteArrayOutputStream message = new ByteArrayOutputStream();
-        try (parser) {
-            parser.nextToken();
+    /**
+     * Returns the next value as an encoded message; null at the end of the text.
+     *
+     * @throws EtcdException if the value is not JSON, or does not fit to the message
+     */
+    byte @Nullable [] next(Descriptor type) {
+        try {
+            if (parser.nextToken() == null) {
+                return null;
+            }
+            ByteArrayOutputStream message = new ByteArrayOutputStream();
             readMessage(type, message, 1);
-        } catch (StreamConstraintsException refused) { // names with the same hash
-            throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "proto: " + refused.getOriginalMessage());
-        } catch (JacksonException malformed) {
-            throw error("syntax error ", tokenStart(), "invalid UTF-8 in string");
+            return message.toByteArray();
+        } catch (StreamConstraintsException refused) {
+            throw invalid("proto: the JSON is nested too deeply, or too many of its names have the same hash");
+        } catch (JsonEOFException cut) {
+            throw invalid("unexpected EOF");
+        } catch (IOException malformed) {
+            // The message of the parser would quote the text, which can have a password.
+            throw invalid("invalid character " + place(parser.currentLocation()) + ": the body is not JSON in UTF-8");
         }
-        return message.toByteArray();
+    }
+
+    /** Returns how much of the text has been read. */
+    long position() {
+        JsonLocation at = parser.currentLocation();
+        return Math.max(at.getByteOffset(), at.getCharOffset());
     }
 
     private void readMessage(Descriptor type, ByteArrayOutputStream out, int depth) throws IOException {
         expect(JsonToken.START_OBJECT);
         if (depth > MAX_DEPTH) {
-            throw new EtcdException(GrpcStatus.INVALID_ARGUMENT, "proto: exceeded max recursion depth");
+            throw invalid("proto: exceeded max recursion depth");
         }
         long seenFields = 0;
         long seenOneofs = 0;
         while (parser.nextToken() != JsonToken.END_OBJECT) {
             FieldDescriptor field = find(type, parser.currentName());
-            int name = tokenStart();
+            JsonLocation name = parser.currentTokenLocation();
             parser.nextToken();
             if (field == null) {
                 requireHarmless(type, name);
@@ -109,7 +123,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
             }
             long bit = 1L << field.getIndex();
             if ((seenFields & bit) != 0) {
-                throw error("", name, "duplicate field " + raw(name));
+                throw error("", name, "duplicate field " + quoted(parser.currentName()));
             }
             seenFields |= bit;
             if (parser.currentToken() == JsonToken.VALUE_NULL) {
@@ -123,7 +137,10 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
                 long oneof = 1L << field.getContainingOneof().getIndex();
                 if ((seenOneofs & oneof) != 0) {
                     String group = field.getContainingOneof().getFullName();
-                    throw error("", name, "error parsing " + raw(name) + ", oneof " + group + " is already set");
+                    throw error(
+                            "",
+                            name,
+                            "error parsing " + quoted(parser.currentName()) + ", oneof " + group + " is already set");
                 }
                 seenOneofs |= oneof;
             }
@@ -132,7 +149,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
     }
 
     /** @param position of the name of the current field, which the message does not have */
-    private void requireHarmless(Descriptor type, int position) throws IOException {
+    private void requireHarmless(Descriptor type, JsonLocation position) throws IOException {
         if (parser.currentToken() == JsonToken.VALUE_NULL) {
             return;
         }
@@ -142,7 +159,7 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
         List<String> conditions = KEY_CHANGES.contains(type.getName()) ? KEY_CONDITIONS : DRY_RUN;
         if (meant != null || Spelling.variantOf(name, conditions) != null) {
             String step = meant == null ? "remove it" : "write " + meant;
-            throw error("", position, "unknown field " + raw(position) + ": " + step);
+            throw error("", position, "unknown field " + quoted(name) + ": " + step);
         }
     }
 
@@ -279,45 +296,38 @@ record JsonDecoder(byte[] text, JsonSyntax.Value value, JsonParser parser) {
         throw invalidValue(field);
     }
 
-    private EtcdException invalidValue(FieldDescriptor field) {
-        String type = field.getType().name().toLowerCase(java.util.Locale.ROOT);
-        int start = tokenStart();
-        return error("", start, "invalid value for " + type + " field " + field.getJsonName() + ": " + raw(start));
+    private EtcdException invalidValue(FieldDescriptor field) throws IOException {
+        String type = field.getType().name().toLowerCase(Locale.ROOT);
+        return error(
+                "",
+                parser.currentTokenLocation(),
+                "invalid value for " + type + " field " + field.getJsonName() + ": " + token());
     }
 
-    private void expect(JsonToken token) {
+    private void expect(JsonToken token) throws IOException {
         if (parser.currentToken() != token) {
-            throw error("syntax error ", tokenStart(), "unexpected token " + raw(tokenStart()));
+            throw error("syntax error ", parser.currentTokenLocation(), "unexpected token " + token());
         }
     }
 
-    /** @param position in the text, reported as line and column of the value */
-    private EtcdException error(String kind, int position, String message) {
-        String before = new String(text, value.start(), position - value.start(), StandardCharsets.UTF_8);
-        long line = before.chars().filter(c -> c == '\n').count() + 1;
-        int lineStart = before.lastIndexOf('\n') + 1;
-        int column = before.codePointCount(lineStart, before.length()) + 1;
-        return new EtcdException(
-                GrpcStatus.INVALID_ARGUMENT, "proto: " + kind + "(line " + line + ":" + column + "): " + message);
+    /** Objects and arrays are shown by their first character. */
+    private String token() throws IOException {
+        return parser.hasToken(JsonToken.VALUE_STRING) ? quoted(parser.getText()) : parser.getText();
     }
 
-    private int tokenStart() {
-        return value.start() + (int) parser.currentTokenLocation().getByteOffset();
+    private static String quoted(String text) {
+        return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
     }
 
-    /** Returns a token as the client wrote it. Objects and arrays are shown by their first character. */
-    private String raw(int start) {
-        int end = start + 1;
-        if (text[start] == '"') {
-            while (text[end] != '"') {
-                end += text[end] == '\\' ? 2 : 1;
-            }
-            end++;
-        } else if (text[start] != '{' && text[start] != '[') {
-            while (end < value.end() && " \t\r\n,]}".indexOf(text[end]) < 0) {
-                end++;
-            }
-        }
-        return new String(text, start, end - start, StandardCharsets.UTF_8);
+    private static EtcdException error(String kind, JsonLocation position, String message) {
+        return invalid("proto: " + kind + place(position) + ": " + message);
+    }
+
+    private static String place(JsonLocation position) {
+        return "(line " + position.getLineNr() + ":" + position.getColumnNr() + ")";
+    }
+
+    private static EtcdException invalid(String message) {
+        return new EtcdException(GrpcStatus.INVALID_ARGUMENT, message);
     }
 }

@@ -24,22 +24,14 @@ public final class GatewayCases {
     /** Builds of etcd differ in this space, so that no client relies on it. */
     private static final Pattern SPACE_AFTER_COMMA = Pattern.compile(", (?=[\"{\\[])");
 
-    /** Go 1.27 words errors of syntax differently from Go 1.26, whatever the release of etcd. */
+    /** Each release of Go words errors of syntax differently, so that no client relies on them. */
     private static final Pattern SYNTAX_ERROR = Pattern.compile("\"message\":\"invalid (character|escape sequence) .*");
 
     private GatewayCases() {}
 
     /** Sends all requests to a new store and compares the responses byte by byte. */
     public static void check(int port) throws IOException, InterruptedException {
-        check(port, text -> text);
-    }
-
-    /** The same for an etcd, which any release of Go may have compiled. */
-    public static void checkEtcd(int port) throws IOException, InterruptedException {
-        check(port, text -> SYNTAX_ERROR.matcher(text).replaceAll("an error of syntax"));
-    }
-
-    private static void check(int port, UnaryOperator<String> compared) throws IOException, InterruptedException {
+        UnaryOperator<String> compared = text -> SYNTAX_ERROR.matcher(text).replaceAll("an error of syntax");
         HttpClient http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         int checked = 0;

@@ -429,7 +429,7 @@ class GatewayRoutesTest {
             assertEquals("k", put("{" + unknown + ",\"key\":\"aw==\"}").getKey().toStringUtf8());
         }
         EtcdException tooDeep = assertThrows(EtcdException.class, () -> put("{\"x\":" + "[".repeat(10_000)));
-        assertEquals("invalid character '[' exceeded max depth", tooDeep.text());
+        assertTrue(tooDeep.text().contains("nested too deeply"), tooDeep.text());
         assertEquals(
                 18_000_000,
                 put("{\"value\":\"" + "A".repeat(24_000_000) + "\"}").getValue().size());
@@ -437,9 +437,8 @@ class GatewayRoutesTest {
 
     private static PutRequest put(String json) {
         byte[] text = json.getBytes(StandardCharsets.UTF_8);
-        JsonSyntax.Value value = Objects.requireNonNull(new JsonSyntax(text).next());
         try {
-            return PutRequest.parseFrom(JsonDecoder.decode(PutRequest.getDescriptor(), text, value));
+            return PutRequest.parseFrom(new JsonDecoder(text).next(PutRequest.getDescriptor()));
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
