@@ -4,10 +4,13 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.json.JsonObject;
-import java.util.List;
-import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * HTTP service without any discovery code. {@code /health} is the target of the health check, {@code /slow?ms=2000}
@@ -30,14 +33,35 @@ public final class ExampleService {
         this.id = id;
     }
 
-    public static void main(String[] args) throws TimeoutException {
-        Flags flags = Flags.parse(List.of(args), Set.of("name", "id", "port"), Set.of());
-        String name = flags.text("name");
-        Vertx vertx = Vertx.vertx();
-        String id = flags.text("id", name + "-1");
-        HttpServer server = start(vertx, name, id, flags.number("port", 8080));
-        ShutdownHook.install(server);
-        System.out.println(id + " is listening on port " + server.actualPort());
+    public static void main(String[] args) {
+        int exitCode = new CommandLine(new Start()).execute(args);
+        if (exitCode != 0) {
+            System.exit(exitCode);
+        }
+    }
+
+    @Command(name = "service", showDefaultValues = true)
+    private static final class Start implements Callable<Integer> {
+        @Option(names = "--name", required = true, description = "name of the service")
+        private String name = "";
+
+        @Option(names = "--id", description = "id of this instance; without one, the name with -1")
+        private @Nullable String id;
+
+        @Option(names = "--port")
+        private int port = 8080;
+
+        @Option(names = "--help", usageHelp = true, description = "shows this help")
+        private boolean help;
+
+        @Override
+        public Integer call() throws TimeoutException {
+            String instance = id == null ? name + "-1" : id;
+            HttpServer server = start(Vertx.vertx(), name, instance, port);
+            ShutdownHook.install(server);
+            System.out.println(instance + " is listening on port " + server.actualPort());
+            return 0;
+        }
     }
 
     /** Starts a service in this process, for tests. Port 0 selects a free port. */

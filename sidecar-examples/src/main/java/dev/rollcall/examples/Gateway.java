@@ -19,11 +19,16 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.httpproxy.HttpProxy;
 import io.vertx.httpproxy.ProxyOptions;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * A minimal API gateway. It forwards {@code /orders/x} to {@code /x} of an instance of {@code orders}, with endpoint
@@ -64,25 +69,59 @@ public final class Gateway {
                 .addInterceptor(forwarding);
     }
 
-    public static void main(String[] args) throws TimeoutException {
-        Set<String> names = Set.of("agents", "host", "port", "services", "retries", "zone", "cache-directory");
-        Flags flags = Flags.parse(List.of(args), names, Set.of());
-        RollcallOptions agents =
-                RollcallOptions.of(flags.text("agents").split(",")).withZone(flags.text("zone", ""));
-        if (flags.has("cache-directory")) {
-            agents = agents.withCacheDirectory(Path.of(flags.text("cache-directory")));
+    public static void main(String[] args) {
+        int exitCode = new CommandLine(new Start()).execute(args);
+        if (exitCode != 0) {
+            System.exit(exitCode);
         }
-        // Read the hosts file again every second, because it changes while a container runs.
-        var hosts = new AddressResolverOptions().setHostsRefreshPeriod((int) TimeUnit.SECONDS.toNanos(1));
-        Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(hosts));
-        List<String> services = Arrays.stream(flags.text("services", "").split(","))
-                .filter(name -> !name.isBlank())
-                .toList();
-        boolean retries = flags.text("retries", "on").equals("on");
-        HttpServer server =
-                start(vertx, agents, services, flags.text("host", LOOPBACK), flags.number("port", 8000), retries);
-        ShutdownHook.install(server);
-        System.out.println("gateway is listening on port " + server.actualPort());
+    }
+
+    @Command(name = "gateway", showDefaultValues = true)
+    private static final class Start implements Callable<Integer> {
+        enum Retries {
+            on,
+            off
+        }
+
+        @Option(names = "--agents", required = true, split = ",", description = "addresses of the agents")
+        private String[] agents = {};
+
+        @Option(names = "--host", description = "address to listen on")
+        private String host = LOOPBACK;
+
+        @Option(names = "--port")
+        private int port = 8000;
+
+        @Option(names = "--services", split = ",", description = "services that /_ready waits for")
+        private List<String> services = new ArrayList<>();
+
+        @Option(names = "--retries", description = "on or off")
+        private Retries retries = Retries.on;
+
+        @Option(names = "--zone", description = "zone whose instances are preferred")
+        private String zone = "";
+
+        @Option(names = "--cache-directory", description = "keeps the lists for a start without agents")
+        private @Nullable Path cacheDirectory;
+
+        @Option(names = "--help", usageHelp = true, description = "shows this help")
+        private boolean help;
+
+        @Override
+        public Integer call() throws TimeoutException {
+            RollcallOptions options = RollcallOptions.of(agents).withZone(zone);
+            if (cacheDirectory != null) {
+                options = options.withCacheDirectory(cacheDirectory);
+            }
+            // Read the hosts file again every second, because it changes while a container runs.
+            var hosts = new AddressResolverOptions().setHostsRefreshPeriod((int) TimeUnit.SECONDS.toNanos(1));
+            Vertx vertx = Vertx.vertx(new VertxOptions().setAddressResolverOptions(hosts));
+            services.removeIf(String::isBlank);
+            HttpServer server = start(vertx, options, services, host, port, retries == Retries.on);
+            ShutdownHook.install(server);
+            System.out.println("gateway is listening on port " + server.actualPort());
+            return 0;
+        }
     }
 
     /** Starts a gateway. Port 0 selects a free port. */

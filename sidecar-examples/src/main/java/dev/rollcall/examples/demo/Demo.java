@@ -1,6 +1,5 @@
 package dev.rollcall.examples.demo;
 
-import dev.rollcall.examples.Flags;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
@@ -12,26 +11,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Main class of {@code rollcall demo}. Runs all steps with a live status table, then keeps the cluster running until
  * Ctrl-C. With {@code --check} it runs the steps once and exits with 0 if all succeeded, otherwise with 1.
  */
 public final class Demo {
-
-    private static final String USAGE = """
-            rollcall demo [--check] [--port N] [--ttl SECONDS]
-
-              --check   run all steps once and exit with 0 if they succeeded, otherwise with 1
-              --port    first of a range of consecutive ports (default: free ports)
-              --ttl     lease TTL of each instance in seconds, at least 2 (default: 5)
-
-            Example: rollcall demo --check --port 20000
-            """;
 
     private static final int DEFAULT_TTL_SECONDS = 5;
     private static final int MIN_TTL_SECONDS = 2;
@@ -65,16 +56,17 @@ public final class Demo {
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        if (List.of(args).contains("--help")) {
-            System.out.print(USAGE);
-            return;
-        }
+        Options options = new Options();
+        CommandLine command = new CommandLine(options);
         Settings settings;
         Path jar;
         try {
-            settings = settings(args);
+            if (CommandLine.printHelpIfRequested(command.parseArgs(args))) {
+                return;
+            }
+            settings = options.settings();
             jar = rollcallJar();
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | CommandLine.ParameterException e) {
             System.err.println("rollcall demo: " + e.getMessage());
             System.exit(2);
             return;
@@ -88,13 +80,34 @@ public final class Demo {
         Thread.currentThread().join();
     }
 
-    private static Settings settings(String[] args) {
-        Flags flags = Flags.parse(List.of(args), Set.of("port", "ttl"), Set.of("check"));
-        int ttlSeconds = flags.number("ttl", DEFAULT_TTL_SECONDS);
-        if (ttlSeconds < MIN_TTL_SECONDS) {
-            throw new IllegalArgumentException("--ttl must be at least " + MIN_TTL_SECONDS + " seconds");
+    @Command(name = "rollcall demo", footer = "%nExample: rollcall demo --check --port 20000")
+    private static final class Options {
+        @Option(
+                names = "--check",
+                description = "run all steps once and exit with 0 if they succeeded, otherwise with 1")
+        private boolean check;
+
+        @Option(
+                names = "--port",
+                paramLabel = "N",
+                description = "first of a range of consecutive ports (default: free ports)")
+        private int port;
+
+        @Option(
+                names = "--ttl",
+                paramLabel = "SECONDS",
+                description = "lease TTL of each instance, at least 2 (default: 5)")
+        private int ttlSeconds = DEFAULT_TTL_SECONDS;
+
+        @Option(names = "--help", usageHelp = true, description = "shows this help")
+        private boolean help;
+
+        Settings settings() {
+            if (ttlSeconds < MIN_TTL_SECONDS) {
+                throw new IllegalArgumentException("--ttl must be at least " + MIN_TTL_SECONDS + " seconds");
+            }
+            return new Settings(check, port, ttlSeconds);
         }
-        return new Settings(flags.has("check"), flags.number("port", 0), ttlSeconds);
     }
 
     private static Path rollcallJar() {
