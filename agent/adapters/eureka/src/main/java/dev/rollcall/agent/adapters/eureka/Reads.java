@@ -18,6 +18,8 @@ import dev.rollcall.registry.core.table.ServiceView;
 import dev.rollcall.registry.model.Footprint;
 import dev.rollcall.registry.platform.heap.HeapShares;
 import dev.rollcall.registry.platform.loop.VertxEventLoop;
+import io.netty.handler.codec.compression.StandardCompressionOptions;
+import io.netty.handler.codec.http.HttpContentCompressor;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -259,9 +261,20 @@ final class Reads {
                 .map(listing -> new Permitted(listing, null, false));
     }
 
+    /** Only reads {@code Accept-Encoding}. The compression of the server would pack a shared list again for each client. */
+    private static final class Gzip extends HttpContentCompressor {
+        Gzip() {
+            super(StandardCompressionOptions.gzip());
+        }
+
+        boolean isAccepted(String header) {
+            return determineEncoding(header) != null;
+        }
+    }
+
     private Future<Void> send(RoutingContext context, SharedListing shared) {
         String accepted = Objects.toString(context.request().getHeader(HttpHeaders.ACCEPT_ENCODING), "");
-        boolean gzip = accepted.contains("gzip") && !accepted.matches(".*gzip *; *q=0(\\.0*)? *(,.*)?");
+        boolean gzip = new Gzip().isAccepted(accepted);
         return VertxEventLoop.completeOn(context.vertx().getOrCreateContext(), shared.body(encodingOf(context), gzip))
                 .compose(parts -> {
                     if (parts.isEmpty()) {

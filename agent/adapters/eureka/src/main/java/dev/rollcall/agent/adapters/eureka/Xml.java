@@ -3,15 +3,19 @@ package dev.rollcall.agent.adapters.eureka;
 import dev.rollcall.registry.model.InvalidServiceException;
 import io.vertx.core.json.JsonObject;
 import java.io.StringReader;
+import java.io.StringWriter;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.MissingResourceException;
 import java.util.regex.Pattern;
 import javax.xml.stream.XMLInputFactory;
+import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
+import javax.xml.stream.XMLStreamWriter;
 
 /** Converts an instance between Eureka's JSON and its XML. A field {@code @name} is an attribute, and {@code $} is the text. */
 final class Xml {
@@ -19,6 +23,9 @@ final class Xml {
     /** The names that parsers of all editions of XML accept. A colon would name a namespace. */
     private static final Pattern NAME = Pattern.compile(
             "(?![0-9.-])[A-Za-z0-9_.\\u00C0-\\u00D6\\u00D8-\\u00F6\\u00F8-\\u00FF\\u0410-\\u044F\\u4E00-\\u9FA5-]+");
+
+    /** The characters that XML cannot have at all. */
+    private static final Pattern ILLEGAL = Pattern.compile("[\\x00-\\x08\\x0B\\x0C\\x0E-\\x1F\\p{Cs}\\uFFFE\\uFFFF]");
 
     private static final Pattern AMBIGUOUS_UNDERSCORE = Pattern.compile("_(?=[_$.-])");
     private static final Pattern ESCAPE = Pattern.compile("_[_-]");
@@ -29,34 +36,64 @@ final class Xml {
     private Xml() {}
 
     static String encode(JsonObject instance) {
-        StringBuilder xml = new StringBuilder(1_024);
-        element(xml, "instance", instance);
-        return xml.toString();
+        return write("instance", instance);
     }
 
-    private static void element(StringBuilder xml, String name, JsonObject json) {
-        xml.append('<').append(name);
-        json.stream()
-                .filter(field -> field.getKey().startsWith("@"))
-                .forEach(field -> xml.append(' ')
-                        .append(field.getKey().substring(1))
-                        .append("=\"")
-                        .append(escape(field.getValue().toString()))
-                        .append('"'));
-        xml.append('>');
-        json.forEach(field -> {
+    /** Returns an element with a text. */
+    static String text(String name, String value) {
+        return write(name, value);
+    }
+
+    private static String write(String name, Object value) {
+        StringWriter text = new StringWriter();
+        try {
+            element(XMLOutputFactory.newDefaultFactory().createXMLStreamWriter(text), name, value);
+        } catch (XMLStreamException e) {
+            throw new IllegalStateException("cannot write to a string", e);
+        }
+        return text.toString();
+    }
+
+    private static void element(XMLStreamWriter xml, String name, Object value) throws XMLStreamException {
+        xml.writeStartElement(name);
+        if (value instanceof JsonObject json) {
+            fields(xml, name, name.equals("metadata") ? withXmlNames(json) : json);
+        } else {
+            characters(xml, value.toString());
+        }
+        xml.writeEndElement();
+    }
+
+    private static void fields(XMLStreamWriter xml, String name, JsonObject json) throws XMLStreamException {
+        for (Map.Entry<String, Object> field : json) {
+            if (field.getKey().startsWith("@")) {
+                xml.writeAttribute(
+                        field.getKey().substring(1), legal(field.getValue().toString()));
+            }
+        }
+        for (Map.Entry<String, Object> field : json) {
             String key = field.getKey();
             if (key.equals("$")) {
-                xml.append(field.getValue());
-            } else if (field.getValue() instanceof JsonObject child) {
-                element(xml, key, key.equals("metadata") ? withXmlNames(child) : child);
+                characters(xml, field.getValue().toString());
             } else if (!key.startsWith("@")) {
                 boolean renamed = name.equals("instance") && key.equals("overriddenStatus");
-                xml.append(text(
-                        renamed ? "overriddenstatus" : key, field.getValue().toString()));
+                element(xml, renamed ? "overriddenstatus" : key, field.getValue());
             }
-        });
-        xml.append("</").append(name).append('>');
+        }
+    }
+
+    /** A parser would turn a plain carriage return into a line feed. */
+    private static void characters(XMLStreamWriter xml, String text) throws XMLStreamException {
+        String[] parts = legal(text).split("\r", -1);
+        xml.writeCharacters(parts[0]);
+        for (int i = 1; i < parts.length; i++) {
+            xml.writeEntityRef("#13");
+            xml.writeCharacters(parts[i]);
+        }
+    }
+
+    private static String legal(String text) {
+        return ILLEGAL.matcher(text).replaceAll("\uFFFD");
     }
 
     /** Escapes as Java's clients do, but an underscore only where they would misread it. Other clients take names as they are. */
@@ -70,29 +107,6 @@ final class Xml {
 
     private static String unescape(String name) {
         return ESCAPE.matcher(name).replaceAll(found -> found.group().equals("__") ? "_" : "\\$");
-    }
-
-    /** Returns an element with a text. */
-    static String text(String name, String value) {
-        return "<" + name + ">" + escape(value) + "</" + name + ">";
-    }
-
-    /** Replaces the characters that XML cannot have at all. */
-    private static String escape(String text) {
-        StringBuilder escaped = new StringBuilder(text.length());
-        text.codePoints().forEach(c -> {
-            boolean illegal =
-                    (c < ' ' && c != '\t' && c != '\n') || (c >= 0xD800 && c <= 0xDFFF) || c == 0xFFFE || c == 0xFFFF;
-            switch (c) {
-                case '&' -> escaped.append("&amp;");
-                case '<' -> escaped.append("&lt;");
-                case '>' -> escaped.append("&gt;");
-                case '"' -> escaped.append("&quot;");
-                case '\r' -> escaped.append("&#13;");
-                default -> escaped.appendCodePoint(illegal ? 0xFFFD : c);
-            }
-        });
-        return escaped.toString();
     }
 
     /** Returns a document as an object with its root element. Throws {@link InvalidServiceException}. */
