@@ -38,8 +38,15 @@ public final class CompletionCommand implements Runnable {
                 .flatMap(agent -> agent.options().stream())
                 .filter(flag -> !flag.usageHelp())
                 .forEach(flag -> root.addOption(OptionSpec.builder(flag).build()));
-        String script = shell == Shell.bash ? bash(root) : ZshScript.of(root);
+        String script = shell == Shell.bash ? bash(root) : zsh(bash(root));
         spec.commandLine().getOut().print(script);
+    }
+
+    /** zsh runs the script for bash, without its changes to the aliases of the user. The last line serves a file in {@code fpath}. */
+    private static String zsh(String bash) {
+        return "#compdef rollcall\n"
+                + bash.replace("  setopt COMPLETE_ALIASES\n", "").replace("  alias compopt=complete\n", "")
+                + "[[ $funcstack[1] != _rollcall ]] || _bash_complete -F _complete_rollcall -o default\n";
     }
 
     /** picocli completes file names only for options of a file type. */
