@@ -203,6 +203,14 @@ public final class Commands implements CommandEntry {
         return written(exit, lines, errors);
     }
 
+    /** Returns all commands without the options that they share, for the reference in the manual. */
+    public static CommandSpec model(Supplier<List<CommandHelp>> others) {
+        CommandLine root = new CommandLine(new Commands());
+        addCommands(root, "man", others);
+        CommandTree.withDescendants(root.getCommandSpec()).forEach(RemoteCommand::foldOptions);
+        return root.getCommandSpec();
+    }
+
     /** Adds only the named command if that is enough, because the model of all takes longer than most commands run. */
     private static void addCommands(CommandLine root, String name, Supplier<List<CommandHelp>> others) {
         // These commands describe the others.

@@ -40,7 +40,7 @@ record LimitMetrics(Metrics metrics) {
         metrics.gauge("rollcall_client_connections_limit", connections::max)
                 .help("Maximum number of client connections, limited by the heap and by open files.");
         metrics.counter("rollcall_client_connections_refused_total", connections::refused)
-                .help("Connections refused because of the limit.");
+                .help("Client connections refused at their maximum.");
         metrics.gauge("rollcall_calls_open", memory::openCalls).help("Open gRPC calls and streams of clients.");
         metrics.counter("rollcall_calls_refused_total", memory::refusedCalls)
                 .help("Calls refused because of the limits on open calls and on unsent responses.");
@@ -61,7 +61,7 @@ record LimitMetrics(Metrics metrics) {
     /** Metrics of the process log. */
     void log() {
         metrics.counter("rollcall_log_lines_dropped_total", ProcessLog::droppedLines)
-                .help("Log lines dropped because an output was blocked.");
+                .help("Log lines dropped because an output was blocked or failed.");
         metrics.counter("rollcall_log_lines_repeated_total", ProcessLog::repeatedLines)
                 .help("Log lines suppressed because they were repeated too often.");
     }
@@ -99,7 +99,7 @@ record LimitMetrics(Metrics metrics) {
                 .help("1 if this agent holds all services, 0 if it holds those in use.");
         metrics.gauge("rollcall_table_services", table::heldServices).help("Services that this agent holds.");
         metrics.gauge("rollcall_table_omitted_instances", () -> all.snapshot().omittedInstances())
-                .help("Instances that are missing in the lists of this agent because of that limit.");
+                .help("Instances that are missing in the lists of this agent because its table is full.");
         metrics.counter("rollcall_table_ignored_records_total", table::ignoredRecords)
                 .help("Instance records that were invalid or above the limits of a registration.");
         metrics.gauge("rollcall_target_bytes", Targets.OF_PROCESS::bytes)
@@ -114,7 +114,7 @@ record LimitMetrics(Metrics metrics) {
         metrics.gauge("rollcall_registry_capacity_instances", fitting)
                 .help("Instances of the present size that the memory of this voter holds; 0 on a client agent.");
         metrics.counter("rollcall_registry_refused_total", capacity::refused)
-                .help("Attempts to register beyond that capacity.");
+                .help("Attempts to register beyond the capacity of this voter.");
     }
 
     /** Metrics of the protection against mass loss. */
@@ -130,7 +130,7 @@ record LimitMetrics(Metrics metrics) {
                                 .filter(reason -> reason != Evidence.Reason.NONE)
                                 .collect(Collectors.toMap(Evidence.Reason::text, reason ->
                                         (double) review.report().unconfirmed(reason))))
-                .help("Suspects, and instances of services in use whose records the store cannot confirm.");
+                .help("Suspects, and instances of services in use whose records the store cannot confirm, by reason.");
         metrics.gauge("rollcall_unreachable_instances", () ->
                         (double) review.report().unreachable())
                 .help("Unconfirmed instances whose last probe by this agent has failed.");
@@ -187,7 +187,7 @@ record LimitMetrics(Metrics metrics) {
         metrics.gauge("rollcall_catalog_queries_waiting", catalog::queries)
                 .help("Running and queued filtered queries.");
         String name = "rollcall_catalog_queries_total";
-        String help = "Filtered queries by access path: the index or all instances.";
+        String help = "Filtered queries, by read: index or all.";
         metrics.counter(name, catalog::indexedQueries, "read", "index").help(help);
         metrics.counter(name, catalog::scannedQueries, "read", "all").help(help);
     }
@@ -195,7 +195,8 @@ record LimitMetrics(Metrics metrics) {
     /** Metrics of queues and memory in a member. */
     void member(Member member) {
         var info = member.info();
-        metrics.gauge("rollcall_commands_waiting", member.proposer()::pending).help("Pending commands.");
+        metrics.gauge("rollcall_commands_waiting", member.proposer()::pending)
+                .help("Pending Raft proposals (commands) of this member.");
         metrics.gauge("rollcall_command_bytes_waiting", member.proposer()::pendingBytes)
                 .help("Size of pending commands.");
         metrics.gauge("rollcall_command_answer_bytes", member::unsentResponseBytes)
@@ -213,7 +214,7 @@ record LimitMetrics(Metrics metrics) {
                 .help("Free disk space of the data directory.");
         metrics.flag("rollcall_disk_ballast", () -> member.space().hasBallast())
                 .help("1 while the ballast file reserves disk space, 0 after its space was released.");
-        metrics.gauge("rollcall_leases", () -> member.state().leases().size()).help("Leases.");
+        metrics.gauge("rollcall_leases", () -> member.state().leases().size()).help("Leases in the store.");
     }
 
     /** Metrics of snapshots by processing step. */
@@ -221,7 +222,7 @@ record LimitMetrics(Metrics metrics) {
         for (SnapshotCounts.Step step : SnapshotCounts.Step.values()) {
             String[] label = {"step", step.name().toLowerCase(Locale.ROOT)};
             metrics.counter("rollcall_snapshots_total", () -> counts.done(step), label)
-                    .help("Snapshots by step: copied, sent, received and prepared for installation.");
+                    .help("Snapshots, by step: copy, send, receive or install.");
             metrics.counter("rollcall_snapshot_bytes_total", () -> counts.bytes(step), label)
                     .help("Size of snapshots by step.");
             metrics.counter("rollcall_snapshot_seconds_total", () -> counts.seconds(step), label)

@@ -184,11 +184,11 @@ public final class Main {
         // Errors of a connection are part of the command's own message. The sync runs for long, and logs like an agent.
         LogLevel level = args.get(0).equals("kubernetes") ? LogLevel.INFO : LogLevel.ERROR;
         Logging.configure(List.of("stderr"), LogFormat.TEXT, level);
-        return runner.run(args, this::ownCommands, out, err);
+        return runner.run(args, Main::ownCommands, out, err);
     }
 
     /** Describes the commands that this class runs. */
-    private List<CommandHelp> ownCommands() {
+    static List<CommandHelp> ownCommands() {
         List<CommandHelp> commands = new ArrayList<>();
         commands.add(FlagHelp.command());
         commands.add(new CommandHelp(

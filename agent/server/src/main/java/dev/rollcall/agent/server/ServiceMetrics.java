@@ -62,7 +62,7 @@ final class ServiceMetrics {
                             () -> (double) emptyLookups.total(reason),
                             "reason",
                             reason.text())
-                    .help("Lookups that found no endpoints.");
+                    .help("Lookups of /v1 and DNS that found no endpoints, by reason.");
         }
     }
 
@@ -117,7 +117,7 @@ final class ServiceMetrics {
                                 series.service(),
                                 "reason",
                                 series.reason().text())
-                        .help("Lookups of a service that found no endpoints.");
+                        .help("Lookups that found no endpoints, by service and reason.");
             }
         });
         return page.text();
@@ -130,7 +130,7 @@ final class ServiceMetrics {
     private static void add(ServiceView view, Metrics page) {
         page.gauge(
                         "rollcall_service_endpoints",
-                        "Instances that get traffic, including those of other sites.",
+                        "Instances that get traffic, including those of other sites, by service.",
                         "service",
                         view.name())
                 .set(view.routed().endpoints().size());
@@ -139,7 +139,7 @@ final class ServiceMetrics {
         for (Status status : Status.values()) {
             page.gauge(
                             "rollcall_service_instances",
-                            "Instances of this site.",
+                            "Instances of this site, by service and status.",
                             "service",
                             view.name(),
                             "status",

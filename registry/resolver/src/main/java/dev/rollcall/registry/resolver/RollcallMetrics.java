@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -54,12 +55,27 @@ public final class RollcallMetrics implements MeterBinder {
                     gauge("endpoints", "Endpoints, including ejected ones", ServiceStatus::endpoints),
                     gauge("endpoints.ejected", "Endpoints that get no requests after failures", ServiceStatus::ejected),
                     gauge("list.cached", "1 while the list is one from the cache", now -> now.cached() ? 1 : 0),
-                    gauge("list.age.seconds", "Time for which no agent has updated the list", ageSeconds),
-                    counter("ejections", Tags.empty(), f -> traffic.health.ejections()),
-                    counter("retries.refused", Tags.empty(), f -> traffic.health.refusedRetries()),
-                    counter("requests", Tags.of("outcome", "responded"), f -> traffic.responded.sum()),
-                    counter("requests", Tags.of("outcome", "interrupted"), f -> traffic.interrupted.sum()),
-                    counter("requests", Tags.of("outcome", "unreachable"), f -> traffic.unreachable.sum()));
+                    gauge(
+                            "list.age.seconds",
+                            "Time for which no agent has updated the list, or the link to one of its sites has been lost",
+                            ageSeconds),
+                    counter("ejections", "Ejections of endpoints", Tags.empty(), f -> traffic.health.ejections()),
+                    counter(
+                            "retries.refused",
+                            "Sent requests that were not repeated, because the budget was used up",
+                            Tags.empty(),
+                            f -> traffic.health.refusedRetries()),
+                    requests("responded", traffic.responded),
+                    requests("interrupted", traffic.interrupted),
+                    requests("unreachable", traffic.unreachable));
+        }
+
+        private Meter requests(String outcome, LongAdder count) {
+            return counter(
+                    "requests",
+                    "Requests, by outcome: responded, interrupted or unreachable",
+                    Tags.of("outcome", outcome),
+                    f -> count.sum());
         }
 
         private Meter gauge(String name, String description, ToDoubleFunction<ServiceStatus> value) {
@@ -69,8 +85,9 @@ public final class RollcallMetrics implements MeterBinder {
                     .register(registry);
         }
 
-        private Meter counter(String name, Tags tags, ToDoubleFunction<ServiceFeed> value) {
+        private Meter counter(String name, String description, Tags tags, ToDoubleFunction<ServiceFeed> value) {
             return FunctionCounter.builder("rollcall.resolver." + name, feed, value)
+                    .description(description)
                     .tags(tags.and("service", feed.service))
                     .register(registry);
         }

@@ -86,11 +86,11 @@ public final class CommandTree {
     }
 
     /** A command and all below it. */
-    static Stream<CommandSpec> withDescendants(CommandSpec command) {
+    public static Stream<CommandSpec> withDescendants(CommandSpec command) {
         return Stream.concat(Stream.of(command), subcommands(command).stream().flatMap(CommandTree::withDescendants));
     }
 
-    static List<CommandSpec> subcommands(CommandSpec command) {
+    public static List<CommandSpec> subcommands(CommandSpec command) {
         return command.subcommands().values().stream()
                 .map(CommandLine::getCommandSpec)
                 .filter(spec -> !spec.usageMessage().hidden())
@@ -98,7 +98,7 @@ public final class CommandTree {
                 .toList();
     }
 
-    static List<OptionSpec> options(CommandSpec command) {
+    public static List<OptionSpec> options(CommandSpec command) {
         return command.options().stream().filter(option -> !option.hidden()).toList();
     }
 
@@ -108,7 +108,7 @@ public final class CommandTree {
     }
 
     /** Joins the lines of a description, which picocli treats as format strings. */
-    static String text(String... lines) {
+    public static String text(String... lines) {
         return String.join(" ", lines).replace("%n", " ").replace("%%", "%");
     }
 

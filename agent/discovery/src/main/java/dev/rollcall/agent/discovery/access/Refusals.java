@@ -38,7 +38,7 @@ public final class Refusals {
 
     Refusals(Metrics metrics, LongSupplier nanos) {
         String name = "rollcall_access_refusals_total";
-        String help = "Requests refused for missing or invalid credentials, or for a missing permission.";
+        String help = "Refused requests, by reason: unauthenticated or denied.";
         this.unauthenticated = metrics.counter(name, help, "reason", "unauthenticated");
         this.denied = metrics.counter(name, help, "reason", "denied");
         this.nanos = nanos;

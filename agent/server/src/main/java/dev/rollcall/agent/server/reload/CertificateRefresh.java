@@ -17,7 +17,7 @@ public final class CertificateRefresh {
             if (!Double.isNaN(credentials.daysUntilExpiry())) {
                 String[] label = {"use", credentials.name()};
                 metrics.gauge("rollcall_certificate_expiry_days", credentials::daysUntilExpiry, label)
-                        .help("Days until the certificate of a port or client expires; negative afterwards.");
+                        .help("Days until a certificate expires, by use; negative afterwards.");
                 metrics.flag("rollcall_certificate_expires_soon", credentials::expiresSoon, label)
                         .help(
                                 "1 if the certificate has to be replaced: a third of its lifetime or less is left, and less than 30 days.");

@@ -39,7 +39,10 @@ final class DnsMetrics {
     DnsMetrics(Metrics metrics) {
         this.metrics = metrics;
         seconds = metrics.histogram(
-                "rollcall_dns_query_duration_seconds", "Time from a DNS query to its response.", 0.000_01, 18);
+                "rollcall_dns_query_duration_seconds",
+                "Histogram of the time from a DNS query to its response.",
+                0.000_01,
+                18);
         truncated = metrics.counter(
                 "rollcall_dns_truncated_total", "Truncated DNS responses, which clients repeat over TCP.");
         dropped = metrics.counter(
@@ -66,7 +69,12 @@ final class DnsMetrics {
                 ? "BADVERS"
                 : code.toString().replaceFirst("\\(.*", "").toUpperCase(Locale.ROOT);
         String typeName = TYPES.contains(type) ? type.name() : "other";
-        String help = "DNS queries with a response, over UDP, TCP and HTTP.";
-        return metrics.counter("rollcall_dns_queries_total", help, "type", typeName, "rcode", name);
+        return metrics.counter(
+                "rollcall_dns_queries_total",
+                "DNS queries with a response, over UDP, TCP and HTTP, by type and rcode.",
+                "type",
+                typeName,
+                "rcode",
+                name);
     }
 }

@@ -26,8 +26,8 @@ final class SyncStatus {
         this.server = server;
         metrics.flag("rollcall_sync_connected", this::hasKubernetes, "side", "kubernetes");
         metrics.flag("rollcall_sync_connected", () -> importer.problem().isEmpty(), "side", "store")
-                .help("1 if the sync has a complete list of that side, and receives its changes.");
-        metrics.flag("rollcall_sync_active", importer::isActive).help("1 if this replica is elected.");
+                .help("1 if the sync has a complete list and receives its changes, by side: kubernetes or store.");
+        metrics.flag("rollcall_sync_active", importer::isActive).help("1 if this replica of the sync is elected.");
         metrics.gauge("rollcall_sync_instances", importer::instances)
                 .help("Instances of this Kubernetes cluster in the store.");
         metrics.gauge(

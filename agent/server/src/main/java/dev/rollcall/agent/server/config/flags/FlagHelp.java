@@ -60,7 +60,7 @@ public final class FlagHelp {
                         + " adds the flags that etcd has too: peers, certificates, limits and logs.\n";
     }
 
-    static String repeatedNote(Flag flag) {
+    private static String repeatedNote(Flag flag) {
         return flag.repeated() ? " Can be repeated; the variable takes a comma-separated list." : "";
     }
 }

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.server.config.flags;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.rollcall.agent.server.GeneratedPage;
 import dev.rollcall.agent.transport.call.EtcdMethod;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,15 +22,11 @@ class CompatibilityPageTest {
     private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
     private static final Path PAGE = ROOT.resolve("docs/reference/etcd.md");
 
-    /** To write the tables of methods and flags, run this test with {@code -Dtest.jvmArgs=-Dflags.write=true}. */
     @Test
     void listsAllMethodsAndFlags() throws IOException {
         String page = Files.readString(PAGE);
         String expected = withTable(withTable(page, "| Service | Methods |", methods()), "| Flag | State |", flags());
-        if (Boolean.getBoolean("flags.write")) {
-            Files.writeString(PAGE, expected);
-        }
-        assertEquals(expected, Files.readString(PAGE));
+        GeneratedPage.check(PAGE, expected);
     }
 
     private static String withTable(String page, String header, String rows) {
