@@ -47,6 +47,7 @@
     <hazelcast.version>5.7.0</hazelcast.version>
     <fabric8.version>8.0.0</fabric8.version>
     <kubernetes-jackson.version>3.3.1</kubernetes-jackson.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <re2j.version>1.9</re2j.version>
     <freemarker.version>2.3.35</freemarker.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -358,6 +359,17 @@
         <groupId>org.freemarker</groupId>
         <artifactId>freemarker</artifactId>
         <version>${freemarker.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.ben-manes.caffeine</groupId>
+        <artifactId>caffeine</artifactId>
+        <version>${caffeine.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

@@ -1,5 +1,7 @@
 package dev.rollcall.agent.discovery.access;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.rollcall.agent.storeclient.EtcdClient;
 import dev.rollcall.agent.transport.call.Backend;
 import dev.rollcall.agent.transport.call.BasicCredentials;
@@ -15,11 +17,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exchanges the passwords of basic authentication for tokens. A login costs the store a bcrypt hash, so its token is kept until the store
@@ -34,8 +33,11 @@ final class Logins {
     private final Identities identities;
     private final AtomicInteger pending = new AtomicInteger();
 
-    /** By a hash of the credentials, in the order of their last use. */
-    private final Map<String, String> tokens = new LinkedHashMap<>(16, 0.75f, true);
+    /** By a hash of the credentials. */
+    private final Cache<String, String> tokens = Caffeine.newBuilder()
+            .maximumSize(Identities.MAX_CALLERS)
+            .executor(Runnable::run)
+            .build();
 
     /** @param store executes the calls of clients */
     Logins(Vertx vertx, Backend store, Identities identities) {
@@ -52,7 +54,7 @@ final class Logins {
         }
         byte[] both = (credentials.user() + ':' + credentials.password()).getBytes(StandardCharsets.UTF_8);
         String key = HexFormat.of().formatHex(Sha256.create().digest(both));
-        String known = known(key);
+        String known = tokens.getIfPresent(key);
         Future<String> token = known == null
                 ? authenticate(key, credentials, given)
                 : identities
@@ -68,7 +70,7 @@ final class Logins {
     }
 
     private Future<String> authenticate(String key, BasicCredentials credentials, Caller given) {
-        forget(key);
+        tokens.invalidate(key);
         if (pending.incrementAndGet() > MAX_PENDING) {
             pending.decrementAndGet();
             return Future.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
@@ -80,22 +82,7 @@ final class Logins {
                 .call(EtcdMethod.AUTHENTICATE, request.build(), AuthenticateResponse.parser())
                 .map(AuthenticateResponse::getToken)
                 .onComplete(ended -> pending.decrementAndGet())
-                .onSuccess(issued -> keep(key, issued));
+                .onSuccess(issued -> tokens.put(key, issued));
         return Identities.within(Identities.TIMEOUT_MS, token);
-    }
-
-    private synchronized @Nullable String known(String key) {
-        return tokens.get(key);
-    }
-
-    private synchronized void forget(String key) {
-        tokens.remove(key);
-    }
-
-    private synchronized void keep(String key, String token) {
-        tokens.put(key, token);
-        if (tokens.size() > Identities.MAX_CALLERS) {
-            tokens.remove(tokens.keySet().iterator().next());
-        }
     }
 }

@@ -1,8 +1,8 @@
 package dev.rollcall.agent.server.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
@@ -45,20 +45,8 @@ final class RepeatLimit {
         }
     }
 
-    /** Budgets by key; evicts the least recently used one. */
-    private static final class Budgets extends LinkedHashMap<String, Budget> {
-        Budgets() {
-            super(16, 0.75f, true);
-        }
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Budget> eldest) {
-            return size() > MAX_KEYS;
-        }
-    }
-
-    private final Budgets texts = new Budgets();
-    private final Budgets statements = new Budgets();
+    private final Cache<String, Budget> texts = budgets();
+    private final Cache<String, Budget> statements = budgets();
     private long suppressed;
 
     /**
@@ -68,11 +56,11 @@ final class RepeatLimit {
      */
     synchronized long admit(ILoggingEvent event, long nowNanos) {
         String pattern = NUMBERS.matcher(String.valueOf(event.getMessage())).replaceAll("0");
-        Budget statement = statements.computeIfAbsent(
+        Budget statement = statements.get(
                 event.getLoggerName() + ' ' + pattern,
                 key -> new Budget(STATEMENT_BURST, STATEMENT_INTERVAL_NANOS, nowNanos));
         String line = event.getLoggerName() + ' ' + event.getFormattedMessage();
-        Budget text = texts.computeIfAbsent(line, key -> new Budget(TEXT_BURST, TEXT_INTERVAL_NANOS, nowNanos));
+        Budget text = texts.get(line, key -> new Budget(TEXT_BURST, TEXT_INTERVAL_NANOS, nowNanos));
         if (!statement.allows(nowNanos) || !text.allows(nowNanos)) {
             statement.suppressed++;
             suppressed++;
@@ -83,6 +71,13 @@ final class RepeatLimit {
         long before = statement.suppressed;
         statement.suppressed = 0;
         return before;
+    }
+
+    private static Cache<String, Budget> budgets() {
+        return Caffeine.newBuilder()
+                .maximumSize(MAX_KEYS)
+                .executor(Runnable::run)
+                .build();
     }
 
     /** Returns the number of suppressed events. */

@@ -1,7 +1,7 @@
 package dev.rollcall.agent.adapters.eureka;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import java.util.random.RandomGenerator;
 
 /**
@@ -15,29 +15,24 @@ final class Readers {
     static final long FULL_READ_MS = 30 * 60_000;
 
     private final RandomGenerator random;
-    private final int max;
-
-    /** In the order of their last requests. */
-    private final Map<String, Reader> readers = new LinkedHashMap<>(16, 0.75f, true);
+    private final Cache<String, Reader> readers;
 
     private record Reader(long currentMs, long fullReadDueMs) {}
 
     /** @param max further addresses displace others, which then read everything */
     Readers(RandomGenerator random, int max) {
         this.random = random;
-        this.max = max;
+        this.readers =
+                Caffeine.newBuilder().maximumSize(max).executor(Runnable::run).build();
     }
 
     synchronized void readAll(String address, long nowMs) {
         readers.put(address, new Reader(nowMs, nowMs + FULL_READ_MS - random.nextLong(FULL_READ_MS / 4)));
-        if (readers.size() > max) {
-            readers.remove(readers.keySet().iterator().next());
-        }
     }
 
     /** Returns whether a delta brings the address up to date, and if so, notes that it has. */
     synchronized boolean takesDelta(String address, long completeFromMs, long nowMs) {
-        Reader reader = readers.get(address);
+        Reader reader = readers.getIfPresent(address);
         if (reader == null || reader.currentMs() < completeFromMs || nowMs >= reader.fullReadDueMs()) {
             return false;
         }
