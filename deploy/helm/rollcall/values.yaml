@@ -1,4 +1,4 @@
-# Number of voters, 3 or 5. An upgrade may raise it, as docs/reference/kubernetes.md describes. Lowering it removes no member.
+# Number of voters, 3 or 5. An upgrade may raise it, as docs/reference/kubernetes.md describes. Helm refuses to lower it.
 # With 0, a chart that depends on this one gets only the templates of the agent.
 voters: 3
 

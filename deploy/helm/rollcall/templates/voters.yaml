@@ -3,6 +3,10 @@
 {{- if and (or $dns.enabled $backups.enabled) (not .Values.voters) }}
 {{- fail "dns.enabled and backups.enabled need voters: set them in the release that has them" }}
 {{- end }}
+{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "rollcall.name" .)) }}
+{{- if lt (int .Values.voters) (int $running) }}
+{{- fail (printf "voters=%v would delete pods that are still members, which can cost the quorum: set voters=%v, or first remove those members and scale the StatefulSet down" .Values.voters $running) }}
+{{- end }}
 {{- if .Values.voters }}
 {{- $backupClaim := and $backups.enabled $backups.existingClaim }}
 {{- $trust := include "rollcall.trust" . }}

@@ -4,6 +4,7 @@ import static dev.rollcall.agent.testing.it.shipped.PodContainer.at;
 import static dev.rollcall.agent.testing.it.shipped.PodContainer.objects;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rollcall.agent.storeclient.Program;
 import dev.rollcall.agent.testing.it.AgentProcess;
@@ -55,6 +56,9 @@ class ChartGrowthIT {
             three = upgrade(kubernetes, 3);
             assertEquals(three, upgrade(kubernetes, 3), "a later upgrade restarts no pod");
             five = upgrade(kubernetes, 5);
+            String refusal = kubernetes.helm(
+                    1, "upgrade", "rollcall", "" + ControlPlane.CHART, "--reuse-values", "--set=voters=3");
+            assertTrue(refusal.contains("set voters=5"), refusal);
         }
         assertFalse(one.encode().contains("existing"), one::encode);
         AgentProcess.command(
