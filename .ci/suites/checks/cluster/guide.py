@@ -6,13 +6,14 @@ import shlex
 from disasters.isolation import require
 
 from . import voters
-from .manual import Terminal, block
+from .manual import Terminal, block, blocks
 from .node import APPLICATION, MACHINE, Node
 from .workloads import Deployment, service, template
 
 UPGRADE = "helm upgrade --reuse-values rollcall deploy/helm/rollcall"
 INSTALL, FUNCTION = "rollcall --set image=", "rollcall() { kubectl"
 OUTSIDE_STEPS = "certs init", "rollcall-user-root -o"
+RECOVERY_STEPS = "kubectl exec rollcall-2", "RETENTION=1m"
 # The values of the guide that only a release with service accounts takes.
 ACCOUNT = " --set 'serviceAccounts.default/orders={orders}'"
 
@@ -25,6 +26,10 @@ def accounts(node: Node, terminal: Terminal) -> None:
     _follow(node, terminal, block("shop/orders:"))
     _run_job(node, "shop")
     require({secret["type"] for secret in node.get("secrets")["items"]} == {"helm.sh/release.v1"}, "the release has a Secret")
+    for _, command in blocks("docs/operate/recovery.md"):
+        if any(step in command for step in RECOVERY_STEPS):
+            terminal.run(command)
+    terminal.run("./rollcall snapshot status backup.db")
     terminal.require_all_commands(*OUTSIDE_STEPS, "-n shop create secret", "secrets.yaml", "auth grant-sync")
 
 
@@ -40,7 +45,7 @@ def outside(node: Node, terminal: Terminal) -> None:
     _run_job(node, "shop")
     terminal.run("rollcall auth grant-sync --cluster eu-1 orders 'team-a-*'")
     require("user name is empty" in terminal.refusal("kubectl exec rollcall-0 -- rollcall kv get content"), "the restores have lost the users")
-    terminal.require_all_commands(FUNCTION, ACCOUNT)
+    terminal.require_all_commands(FUNCTION, ACCOUNT, *RECOVERY_STEPS)
 
 
 def _follow(node: Node, terminal: Terminal, values: str) -> None:
