@@ -835,7 +835,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- Adds jars with sources and Javadoc, for the modules that a user installs: README.md. -->
+      <!-- Adds jars with sources and Javadoc, for the modules that a user installs: docs/guides/java.md. -->
       <id>library</id>
       <properties>
         <spotless.check.skip>true</spotless.check.skip>
