@@ -52,6 +52,7 @@ public final class ExampleService {
         private int port = 8080;
 
         @Option(names = "--help", usageHelp = true, description = "shows this help")
+        @SuppressWarnings("UnusedVariable") // picocli reads it
         private boolean help;
 
         @Override

@@ -105,6 +105,7 @@ public final class Gateway {
         private @Nullable Path cacheDirectory;
 
         @Option(names = "--help", usageHelp = true, description = "shows this help")
+        @SuppressWarnings("UnusedVariable") // picocli reads it
         private boolean help;
 
         @Override

@@ -100,6 +100,7 @@ public final class Demo {
         private int ttlSeconds = DEFAULT_TTL_SECONDS;
 
         @Option(names = "--help", usageHelp = true, description = "shows this help")
+        @SuppressWarnings("UnusedVariable") // picocli reads it
         private boolean help;
 
         Settings settings() {
