@@ -101,10 +101,6 @@ class EtcdConformanceTest {
 
     @Test
     void gatewayReturnsTheBytesOfEtcd() throws Exception {
-        if (SERVER.equals("etcd")) {
-            GatewayCases.check(port);
-        } else {
-            GatewayCases.check(port);
-        }
+        GatewayCases.check(port);
     }
 }

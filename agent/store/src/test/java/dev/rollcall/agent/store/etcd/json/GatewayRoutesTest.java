@@ -438,7 +438,7 @@ class GatewayRoutesTest {
     private static PutRequest put(String json) {
         byte[] text = json.getBytes(StandardCharsets.UTF_8);
         try {
-            return PutRequest.parseFrom(new JsonDecoder(text).next(PutRequest.getDescriptor()));
+            return PutRequest.parseFrom(Objects.requireNonNull(new JsonDecoder(text).next(PutRequest.getDescriptor())));
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
