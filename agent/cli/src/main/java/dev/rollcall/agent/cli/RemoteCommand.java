@@ -205,15 +205,20 @@ public abstract class RemoteCommand extends BaseCommand {
         try (BlockingEtcdClient calls = etcdClient()) {
             return calls.call(method, request, parser);
         } catch (CommandException e) {
-            SavedIdentity saved = identity();
-            throw saved != null
-                            && !saved.isOperator()
-                            && String.valueOf(e.getMessage()).endsWith(EtcdError.PERMISSION_DENIED.text())
-                    ? new CommandException(
-                            e.getMessage()
-                                    + ": this host has only the rights of its invitation: run the command on a voter, or after 'rollcall login'")
-                    : e;
+            throw withAdviceForHost(e);
         }
+    }
+
+    /** Says what to do if the store has refused the key of this host's agent. */
+    final CommandException withAdviceForHost(CommandException e) {
+        SavedIdentity saved = identity();
+        return saved != null
+                        && !saved.isOperator()
+                        && String.valueOf(e.getMessage()).endsWith(EtcdError.PERMISSION_DENIED.text())
+                ? new CommandException(
+                        e.getMessage()
+                                + ": this host has only the rights of its invitation: run the command on a voter, or after 'rollcall login'")
+                : e;
     }
 
     /** Returns the authorities, invitations and keys of the cluster; null unless this command has the key of an operator. */

@@ -42,10 +42,12 @@ final class SnapshotSaveCommand extends RemoteCommand implements Callable<Intege
             out.commit(file);
             long size = Files.size(file) - HASH_BYTES;
             JsonObject result = new JsonObject().put("file", file.toString()).put("sizeBytes", size);
-            printResult(result, "saved " + size + " bytes as " + file);
+            printResult(result, "saved " + Files.size(file) + " bytes as " + file);
             return 0;
         } catch (IOException e) {
             throw CommandException.cannotWrite(file, part, e);
+        } catch (CommandException e) {
+            throw withAdviceForHost(e);
         }
     }
 

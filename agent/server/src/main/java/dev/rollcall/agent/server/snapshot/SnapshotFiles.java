@@ -60,7 +60,8 @@ public final class SnapshotFiles {
             A cluster that --init has founded is restored on one voter, with the defaults of --init.
 
               --name NAME                          name of the member (default: default)
-              --data-dir DIR                       data directory of the member (default: NAME.rollcall)
+              --data-dir DIR                       data directory of the member (default: NAME.rollcall;
+                                                   for a cluster of --init, in ~/.local/state/rollcall)
               --initial-cluster NAME=URL,..        all members of the new cluster; required if the old one had several
               --initial-advertise-peer-urls URL,.. peer URLs of this member (default: as in --initial-cluster)
               --initial-cluster-token TOKEN        distinguishes clusters with the same members
