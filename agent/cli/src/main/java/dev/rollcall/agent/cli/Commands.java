@@ -198,7 +198,12 @@ public final class Commands implements CommandEntry {
                     }
                     return fail(errors, USAGE, explain(wrong));
                 })
-                .setExecutionExceptionHandler((failure, command, result) -> fail(errors, 1, describe(failure)))
+                .setExecutionExceptionHandler((failure, command, result) -> {
+                    String problem = describe(failure);
+                    String advice =
+                            command.getCommand() instanceof RemoteCommand remote ? remote.adviceFor(problem) : "";
+                    return fail(errors, 1, problem + advice);
+                })
                 .execute(words.toArray(String[]::new));
         return written(exit, lines, errors);
     }

@@ -204,21 +204,15 @@ public abstract class RemoteCommand extends BaseCommand {
     final <T extends Message> T send(EtcdMethod method, Message request, Parser<T> parser) {
         try (BlockingEtcdClient calls = etcdClient()) {
             return calls.call(method, request, parser);
-        } catch (CommandException e) {
-            throw withAdviceForHost(e);
         }
     }
 
-    /** Says what to do if the store has refused the key of this host's agent. */
-    final CommandException withAdviceForHost(CommandException e) {
-        SavedIdentity saved = identity();
-        return saved != null
-                        && !saved.isOperator()
-                        && String.valueOf(e.getMessage()).endsWith(EtcdError.PERMISSION_DENIED.text())
-                ? new CommandException(
-                        e.getMessage()
-                                + ": this host has only the rights of its invitation: run the command on a voter, or after 'rollcall login'")
-                : e;
+    /** Says what to do if the store has refused the key of this host's agent; empty for other problems. */
+    final String adviceFor(String problem) {
+        SavedIdentity saved = problem.endsWith(EtcdError.PERMISSION_DENIED.text()) ? identity() : null;
+        return saved == null || saved.isOperator()
+                ? ""
+                : ": this host has only the rights of its invitation: run the command on a voter, or after 'rollcall login'";
     }
 
     /** Returns the authorities, invitations and keys of the cluster; null unless this command has the key of an operator. */

@@ -46,8 +46,6 @@ final class SnapshotSaveCommand extends RemoteCommand implements Callable<Intege
             return 0;
         } catch (IOException e) {
             throw CommandException.cannotWrite(file, part, e);
-        } catch (CommandException e) {
-            throw withAdviceForHost(e);
         }
     }
 
