@@ -6,8 +6,10 @@ import ch.qos.logback.core.Context;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -20,6 +22,8 @@ final class LogOutput extends AsyncAppenderBase<LogOutput.Line> {
 
     /** A shorter line counts as this long, so that the bytes alone limit the queue. */
     private static final int MIN_LINE_BYTES = 128;
+
+    private static final long FLUSH_POLL_NANOS = 200_000;
 
     private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicLong unreported = new AtomicLong();
@@ -53,6 +57,14 @@ final class LogOutput extends AsyncAppenderBase<LogOutput.Line> {
         } else {
             queuedBytes.addAndGet(line.weight());
             super.append(line);
+        }
+    }
+
+    /** Waits up to a second for the queued lines. Logback's {@code stop} would also drop those that a stopping agent logs later. */
+    void flush() {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+        while (queuedBytes.get() > 0 && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(FLUSH_POLL_NANOS);
         }
     }
 

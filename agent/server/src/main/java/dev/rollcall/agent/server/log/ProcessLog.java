@@ -105,9 +105,7 @@ public final class ProcessLog {
         return limit == null ? 0 : limit.suppressed();
     }
 
-    /** Writes the queued lines, and ends the outputs. */
-    static synchronized void flush() {
-        OUTPUTS.values().forEach(LogOutput::stop);
-        OUTPUTS.clear();
+    static void flush() {
+        OUTPUTS.values().forEach(LogOutput::flush);
     }
 }

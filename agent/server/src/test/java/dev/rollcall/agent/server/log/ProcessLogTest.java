@@ -32,6 +32,11 @@ class ProcessLogTest {
         assertEquals("before\none\ntwo\n", Files.readString(old));
         assertEquals("one\ntwo\n", Files.readString(fresh));
         assertEquals(dropped + 2, ProcessLog.droppedLines());
+
+        // An agent stops, and logs that, while the shutdown hook of the log runs.
+        appender.doAppend(new LoggingEvent("", context.getLogger("x"), Level.INFO, "stopped", null, new Object[0]));
+        ProcessLog.flush();
+        assertEquals("one\ntwo\nstopped\n", Files.readString(fresh));
     }
 
     @Test
