@@ -94,9 +94,11 @@ public final class Callers {
     public <T> CompletableFuture<HttpResponse<T>> later(
             Who who, int port, String request, HttpResponse.BodyHandler<T> body, String... headers) {
         String[] parts = request.split(" ", 3);
+        String text = parts.length < 3 ? "" : parts[2];
+        String json = text.startsWith("{'") ? text.replace('\'', '"') : text;
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(url(who.host(), port) + parts[1]))
                 .timeout(Duration.ofSeconds(60))
-                .method(parts[0], HttpRequest.BodyPublishers.ofString(parts.length < 3 ? "" : parts[2]));
+                .method(parts[0], HttpRequest.BodyPublishers.ofString(json));
         if (!who.token().isEmpty()) {
             builder.header("Authorization", "Bearer " + who.token());
         }

@@ -32,13 +32,13 @@ class TargetOwnersIT {
                     200,
                     Who.LOCAL,
                     port,
-                    "PUT /v1/services/web/instances/own {ports: {grpc: 1}, tags: [blue], checks: []}");
+                    "PUT /v1/services/web/instances/own {'ports':{'grpc':1},'tags':['blue'],'checks':[]}");
             Stream.concat(targets.stream(), Stream.of("api.web", "web:absent"))
                     .forEach(name -> callers.awaitStatus(
                             200,
                             Who.LOCAL,
                             port,
-                            "PUT /v1/services/" + name + "/instances/other {port: 2, checks: []}"));
+                            "PUT /v1/services/" + name + "/instances/other {'port':2,'checks':[]}"));
             targets.forEach(target -> assertTrue(lookUp(port, target).contains("other"), target));
 
             callers.addUser(Who.LOCAL, port, "root", "READ");

@@ -241,6 +241,7 @@ class RegistrationApiIT {
                 "application/x-www-form-urlencoded");
         expect(403, "", voter, put + PLAIN, "Origin", "http://example.com");
         expect(400, "scope", voter, put + "?scope=x" + PLAIN);
+        expect(400, "Content-Type: application/yaml", voter, put + " port: 80");
         expect(400, "--enable-script-checks", voter, put + " {'port':80,'checks':[{'command':['true']}]}");
         expect(400, "passing", voter, put + "/checks/c {'status':'draining'}");
     }

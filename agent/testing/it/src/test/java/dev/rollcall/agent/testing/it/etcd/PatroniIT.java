@@ -213,7 +213,7 @@ class PatroniIT {
                     new Server("pg" + agent, agent, config -> config.replaceAll("loop_wait: \\d+", "loop_wait: 1"));
             servers.add(server);
             String request =
-                    "PUT /v1/services/db/instances/pg%d {address: 127.0.0.1, port: %d, checks: [{http: http://127.0.0.1:%d/primary, tag: primary}]}"
+                    "PUT /v1/services/db/instances/pg%d {'address':'127.0.0.1','port':%d,'checks':[{'http':'http://127.0.0.1:%d/primary','tag':'primary'}]}"
                             .formatted(agent, server.ports.get(1), server.ports.get(0));
             HttpResponse<String> response = callers.send(
                     Callers.Who.LOCAL, URI.create(cluster.url(agent)).getPort(), request);

@@ -86,7 +86,7 @@ class HardenedHostIT {
                         "--listen-client-urls=http://127.0.0.1:" + port))) {
             agent.start();
             new AgentMonitor(port).awaitReady();
-            var response = callers.send(Who.LOCAL, port, "PUT /v1/services/unsaved/instances/a {port: 1}");
+            var response = callers.send(Who.LOCAL, port, "PUT /v1/services/unsaved/instances/a {'port':1}");
             assertEquals(200, response.statusCode(), response::body);
             assertTrue(response.body().contains("cannot be saved"), response::body);
             for (String request : List.of(
