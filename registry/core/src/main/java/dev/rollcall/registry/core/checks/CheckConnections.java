@@ -19,8 +19,6 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -32,36 +30,44 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckConnections {
     private static final int MAX_ADDRESSES = 8;
-    private static final int MAX_HEADER_BYTES = 64 << 10;
 
     private final EventLoop loop;
     private final HostLookup hosts;
-    private final NetClient verifying;
-
+    private final Clients verifying;
     /**
-     * For checks that accept any certificate. Separate clients are necessary: Vert.x treats TLS options that differ only in this
-     * setting as equal, and could reuse them for checks that verify.
+     * Clients for checks that accept any certificate. Separate clients are necessary: Vert.x treats TLS options that
+     * differ only in this setting as equal, and could reuse them for checks that verify.
      */
-    private final NetClient trustingAll;
-
+    private final Clients trustingAll;
     /** The client of {@link #connects}. */
     private final NetClient portProbes;
 
-    private final Map<HttpKind, HttpClientAgent> httpClients = new ConcurrentHashMap<>();
+    /** One client for each protocol. */
+    private record Clients(HttpClientAgent http2, NetClient tcp) {
+        private static Clients create(Vertx vertx) {
+            HttpClientOptions options = new HttpClientOptions()
+                    .setProtocolVersion(HttpVersion.HTTP_2)
+                    .setUseAlpn(true)
+                    .setHttp2ClearTextUpgrade(false);
+            return new Clients(vertx.createHttpClient(options), vertx.createNetClient());
+        }
 
-    /** What Vert.x takes from its client, and not from a connection. */
-    private record HttpKind(HttpVersion version, boolean trustAll, boolean forceSni) {}
+        private void close() {
+            http2.close();
+            tcp.close();
+        }
+    }
 
     CheckConnections(EventLoop loop, HostLookup hosts) {
         this.loop = loop;
         this.hosts = hosts;
-        this.verifying = loop.vertx().createNetClient();
-        this.trustingAll = loop.vertx().createNetClient();
+        this.verifying = Clients.create(loop.vertx());
+        this.trustingAll = Clients.create(loop.vertx());
         this.portProbes = abortsHandshakes(loop.vertx())
                 ? loop.vertx()
                         .createNetClient(
                                 new NetClientOptions().setTcpQuickAck(false).setSoLinger(0))
-                : verifying;
+                : verifying.tcp();
     }
 
     /** Only the native transports of Linux can delay the ACK. Elsewhere, the reset would hit an accepted connection. */
@@ -73,7 +79,6 @@ final class CheckConnections {
         verifying.close();
         trustingAll.close();
         portProbes.close();
-        httpClients.values().forEach(HttpClientAgent::close);
     }
 
     /**
@@ -86,12 +91,7 @@ final class CheckConnections {
             List<SocketAddress> addresses,
             String host,
             int port,
-            @Nullable ClientSSLOptions tls) {
-        /** The JDK sends a host as the server name only if it has a dot. */
-        boolean needsExplicitSni() {
-            return tls != null && host.matches("[A-Za-z0-9-]+");
-        }
-    }
+            @Nullable ClientSSLOptions tls) {}
 
     /**
      * Resolves the host of a check, see {@link #addressesOf}, and reads its TLS options. This is separate from
@@ -142,9 +142,8 @@ final class CheckConnections {
         return new LocalFailureException("cannot resolve " + host + ": " + (remedy == null ? reason : remedy));
     }
 
-    /** Opens an HTTP connection, and closes it after the exchange or the timeout. */
-    <T> Future<T> http(
-            HttpVersion version, Target target, long timeoutMs, Function<HttpClientConnection, Future<T>> exchange) {
+    /** Opens an HTTP/2 connection, and closes it after the exchange or the timeout. */
+    <T> Future<T> http2(Target target, long timeoutMs, Function<HttpClientConnection, Future<T>> exchange) {
         ClientSSLOptions tls = target.tls();
         HttpConnectOptions options = new HttpConnectOptions()
                 .setHost(target.host())
@@ -152,23 +151,11 @@ final class CheckConnections {
                 .setSsl(tls != null)
                 .setConnectTimeout(connectTimeoutMs(timeoutMs));
         if (tls != null) {
-            options.setSslOptions(tls.copy().setUseAlpn(version == HttpVersion.HTTP_2));
+            options.setSslOptions(tls.copy().setUseAlpn(true));
         }
-        HttpClientAgent client = httpClients.computeIfAbsent(
-                new HttpKind(version, tls != null && tls.isTrustAll(), target.needsExplicitSni()), this::createClient);
         Function<SocketAddress, Future<HttpClientConnection>> connect =
-                address -> client.connect(new HttpConnectOptions(options).setServer(address));
+                address -> clients(tls).http2().connect(new HttpConnectOptions(options).setServer(address));
         return use(target, connect, HttpClientConnection::close, timeoutMs, exchange);
-    }
-
-    private HttpClientAgent createClient(HttpKind kind) {
-        return loop.vertx()
-                .createHttpClient(new HttpClientOptions()
-                        .setProtocolVersion(kind.version())
-                        .setUseAlpn(kind.version() == HttpVersion.HTTP_2)
-                        .setHttp2ClearTextUpgrade(false)
-                        .setForceSni(kind.forceSni())
-                        .setMaxHeaderSize(MAX_HEADER_BYTES));
     }
 
     /**
@@ -179,18 +166,19 @@ final class CheckConnections {
      * server's process never sees the connection.
      */
     Future<?> connects(Target target, long timeoutMs) {
-        NetClient client = target.tls() == null ? portProbes : tcpClient(target.tls());
+        NetClient client =
+                target.tls() == null ? portProbes : clients(target.tls()).tcp();
         return tcp(client, target, timeoutMs, Future::succeededFuture);
     }
 
     /** Opens a TCP connection, and closes it after the exchange or the timeout. */
     <T> Future<T> tcp(Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
-        return tcp(tcpClient(target.tls()), target, timeoutMs, exchange);
+        return tcp(clients(target.tls()).tcp(), target, timeoutMs, exchange);
     }
 
     /** Like {@link #tcp}, for an exchange that may begin TLS and accept any certificate. */
     <T> Future<T> unverified(Target target, long timeoutMs, Function<NetSocket, Future<T>> exchange) {
-        return tcp(trustingAll, target, timeoutMs, exchange);
+        return tcp(trustingAll.tcp(), target, timeoutMs, exchange);
     }
 
     private <T> Future<T> tcp(
@@ -203,7 +191,8 @@ final class CheckConnections {
                 .setTimeout(connectTimeoutMs(timeoutMs));
         if (tls != null) {
             options.setSslOptions(tls);
-            if (target.needsExplicitSni()) {
+            // The JDK sends a host as the server name only if it has a dot.
+            if (target.host().matches("[A-Za-z0-9-]+")) {
                 options.setSniServerName(target.host());
             }
         }
@@ -230,7 +219,7 @@ final class CheckConnections {
         return StallAwareTimeout.of(loop, timeoutMs, result).onComplete(ignored -> finished.tryComplete());
     }
 
-    private NetClient tcpClient(@Nullable ClientSSLOptions tls) {
+    private Clients clients(@Nullable ClientSSLOptions tls) {
         return tls == null || !tls.isTrustAll() ? verifying : trustingAll;
     }
 

@@ -1,19 +1,11 @@
 package dev.rollcall.registry.core.checks;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.rollcall.registry.core.checks.CheckResult.Outcome;
 import dev.rollcall.registry.model.CheckAction;
 import dev.rollcall.registry.platform.loop.EventLoop;
+import io.netty.handler.codec.http.HttpResponse;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpClientConnection;
-import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpMethod;
-import io.vertx.core.http.HttpVersion;
-import io.vertx.core.http.RequestOptions;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,11 +39,14 @@ record HttpProbe(
         long hopMs = redirects == MAX_REDIRECTS ? timeoutMs : Math.max(1, remainingMs);
         return connections
                 .resolve(url.authority().host(), url.port(), url.secure() ? tls : null, timeoutMs)
-                .compose(target -> connections.http(
-                        HttpVersion.HTTP_1_1, target, hopMs, connection -> request(connection, url, method)))
+                .compose(target -> connections.tcp(target, hopMs, socket -> {
+                    Future<HttpResponse> response = ResponseHead.read(socket);
+                    socket.write(request(url, method));
+                    return response;
+                }))
                 .compose(response -> {
-                    int status = response.statusCode();
-                    String location = response.getHeader(HttpHeaders.LOCATION);
+                    int status = response.status().code();
+                    String location = response.headers().get("Location");
                     if (location == null || !check.followRedirects() || !REDIRECTS.contains(status)) {
                         return Future.succeededFuture(result(response));
                     }
@@ -65,7 +60,7 @@ record HttpProbe(
                 });
     }
 
-    private Future<HttpClientResponse> request(HttpClientConnection connection, CheckUrl url, String method) {
+    private Buffer request(CheckUrl url, String method) {
         Buffer body = Buffer.buffer(method.equals(check.method()) ? check.body() : "");
         Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         headers.put("Host", List.of(url.authority().toString()));
@@ -88,25 +83,17 @@ record HttpProbe(
         // Otherwise a check of an agent's own port would have the permissions of that agent.
         headers.put("X-Rollcall-Check", List.of("1"));
         headers.remove("Transfer-Encoding");
-        headers.remove("Content-Length");
-        RequestOptions options =
-                new RequestOptions().setMethod(HttpMethod.valueOf(method)).setURI(url.target());
-        // A header has one character for each byte.
-        headers.forEach((name, values) ->
-                values.forEach(value -> options.addHeader(name, new String(value.getBytes(UTF_8), ISO_8859_1))));
         boolean withoutLength = body.length() == 0 && (method.equals("GET") || method.equals("HEAD"));
-        return connection
-                .request(options)
-                .compose(request -> {
-                    request.exceptionHandler(ignored -> {});
-                    return withoutLength ? request.send() : request.send(body);
-                })
-                .onSuccess(response -> response.exceptionHandler(closedBeforeItsEnd -> {}));
+        headers.put("Content-Length", withoutLength ? List.of() : List.of(Integer.toString(body.length())));
+        Buffer request = Buffer.buffer(method + " " + url.target() + " HTTP/1.1\r\n");
+        headers.forEach((name, values) -> values.forEach(value -> request.appendString(name + ": " + value + "\r\n")));
+        return request.appendString("\r\n").appendBuffer(body);
     }
 
-    private CheckResult result(HttpClientResponse response) {
-        int status = response.statusCode();
+    private CheckResult result(HttpResponse response) {
+        int status = response.status().code();
         Outcome outcome = check.passing().contains(status) ? Outcome.PASS : status == 429 ? Outcome.WARN : Outcome.FAIL;
-        return new CheckResult(outcome, "HTTP " + status + " " + response.statusMessage());
+        return new CheckResult(
+                outcome, "HTTP " + status + " " + response.status().reasonPhrase());
     }
 }

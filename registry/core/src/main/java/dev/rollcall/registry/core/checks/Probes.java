@@ -12,7 +12,6 @@ import dev.rollcall.registry.model.InvalidServiceException;
 import dev.rollcall.registry.model.PortProtocol;
 import dev.rollcall.registry.platform.loop.EventLoop;
 import io.vertx.core.Future;
-import io.vertx.core.http.HttpVersion;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -103,11 +102,8 @@ public class Probes {
         if (action instanceof CheckAction.Grpc check) {
             Supplier<Future<Target>> lookup = lookup(check.address(), check.tls(), timeoutMs);
             return () -> lookup.get()
-                    .compose(target -> connections.http(
-                            HttpVersion.HTTP_2,
-                            target,
-                            timeoutMs,
-                            connection -> GrpcHealthRequest.send(connection, check.service())));
+                    .compose(target -> connections.http2(
+                            target, timeoutMs, connection -> GrpcHealthRequest.send(connection, check.service())));
         }
         if (action instanceof CheckAction.Command check) {
             return () -> commands.run(check, timeoutMs);

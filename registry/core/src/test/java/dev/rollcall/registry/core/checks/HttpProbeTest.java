@@ -152,7 +152,7 @@ class HttpProbeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"100 Continue", "103 Early Hints"})
+    @ValueSource(strings = {"100 Continue", "102 Processing", "103 Early Hints"})
     void waitsForFinalResponse(String status) {
         String address = serve(request -> ("HTTP/1.1 " + status + "\r\n\r\n").repeat(2) + OK);
         assertEquals("HTTP 200 OK", run(CheckAction.parse("http://" + address)).output());
