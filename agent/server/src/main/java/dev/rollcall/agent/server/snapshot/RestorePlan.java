@@ -6,6 +6,7 @@ import dev.rollcall.agent.store.port.MemberConfig;
 import dev.rollcall.registry.platform.settings.HttpUrl;
 import dev.rollcall.storage.auth.RestoredTrust;
 import dev.rollcall.storage.etcd.EtcdSnapshot;
+import dev.rollcall.storage.row.AuthRow;
 import dev.rollcall.storage.sqlite.RevisionBump;
 import dev.rollcall.storage.sqlite.SavedSnapshot;
 import java.io.IOException;
@@ -34,6 +35,8 @@ record RestorePlan(RestoreFlags member, SavedSnapshot snapshot, Bump bump, Consu
                     + " members, and each would become a cluster of its own: add the --initial-cluster with which the"
                     + " voters start, or --initial-cluster " + member.name() + "="
                     + member.bootstrap().initialAdvertisePeerUrls().get(0) + " for a cluster of one");
+        } else if (!isMigration(found) && found.auth().stream().anyMatch(row -> row.kind() == AuthRow.Kind.USER)) {
+            notes.accept("users, passwords, tokens and grants are those of the snapshot: repeat the later revocations");
         }
         long amount = amount(found);
         InitialCluster cluster = InitialCluster.restored(member.name(), member.bootstrap(), snapshot.hash(), amount);

@@ -72,8 +72,9 @@ class BackupIT {
         assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(backup)));
         try (AgentProcess agent = AgentProcess.singleVoter("r1", Files.createDirectory(restored))) {
             Stream<String> flags = agent.arguments("--(name|data-dir|initial-.*)=.*").stream();
-            rollcall(Stream.concat(Stream.of("snapshot", "restore", backup.toString()), flags)
+            String output = rollcall(Stream.concat(Stream.of("snapshot", "restore", backup.toString()), flags)
                     .toArray(String[]::new));
+            assertTrue(output.contains("repeat the later revocations"), output);
             agent.start();
             Await.until("the restored member is ready", () -> agent.log().contains("ready to serve client requests"));
             assertEquals(
