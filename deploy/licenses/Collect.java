@@ -21,7 +21,7 @@ final class Collect {
     /** The texts that jars lack, by a pattern for the start of their names. */
     private static final Map<String, List<String>> ADDED = Map.of(
             "hazelcast|jjwt|jspecify|picocli|prometheus|snakeyaml|vertx", List.of(APACHE),
-            "kubernetes|zjsonpatch", List.of(APACHE),
+            "jackson-dataformat|kubernetes|zjsonpatch", List.of(APACHE),
             "logback", List.of("licenses/logback.txt"),
             "netty", List.of(APACHE, "licenses/netty.txt"),
             "pcollections", List.of("licenses/pcollections.txt"),
