@@ -16,6 +16,7 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -252,6 +253,12 @@ class StoredDataIT {
                 Files.createDirectories(directory.resolve(entry.getName()).getParent());
                 Files.copy(zip, directory.resolve(entry.getName()));
             }
+        }
+        // A recording leaves this file out. Without it, the stored alarm would be that of a disk which has space again,
+        // and end.
+        try (RandomAccessFile ballast = new RandomAccessFile(
+                directory.resolve(StoredData.MEMBER).resolve("ballast").toFile(), "rw")) {
+            ballast.setLength(64 << 20);
         }
         return expected(release);
     }
