@@ -322,6 +322,10 @@ class JdkClientIT {
                         .build()) {
             first.start();
             new AgentMonitor(port).awaitReady();
+            // A cold agent can respond so late that the instance moves at once, and is listed twice for its TTL.
+            try (Rollcall alone = builder("127.0.0.1:" + port).build()) {
+                alone.register(instance("warm-up", 1));
+            }
             Registration registration =
                     both.register(instance("moving", 1).withAddress("127.0.0.9").withTtl(Duration.ofHours(1)));
             Subscription moving = client.subscribe("moving");
