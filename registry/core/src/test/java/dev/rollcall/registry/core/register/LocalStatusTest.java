@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The status of a local instance over time and across restarts of its agent, with a manual clock. */
+/** The status of a local instance over time and across restarts of its agent, on one thread with a manual clock. */
 class LocalStatusTest {
     private static final Vertx VERTX = Vertx.vertx();
     private static final String ENDPOINT = "rollcall/endpoints/web/web-1";
@@ -50,10 +50,10 @@ class LocalStatusTest {
     @TempDir
     Path directory;
 
-    private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX);
     private List<ServiceDefinition> configured = List.of();
     private CheckResult probed = new CheckResult(Outcome.REFUSED, "connection refused");
     private ManualLoop clock = new ManualLoop(VERTX, 1_000_000_000_000L);
+    private final InMemoryKeyValue store = new InMemoryKeyValue(VERTX, () -> clock::run);
     private int run;
 
     @SuppressWarnings("NullAway.Init")
@@ -425,7 +425,6 @@ class LocalStatusTest {
                 return () -> Future.succeededFuture(probed);
             }
         };
-        // A table on a real event loop would continue the operations that wait for it on a second thread.
         table = EndpointTable.of(Protection.ON, clock, store, probes);
         table.start();
         services = Registry.create(
