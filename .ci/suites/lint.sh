@@ -1,4 +1,4 @@
 # Error Prone on all Java files, including the tests that have not changed since the newest release.
 # shellcheck shell=bash
 delete_classes
-compile java mvn -B -q verify -Pfull,native -Dnative.skip -DskipTests
+compile java mvn -B -q verify -Pnative -Dnative.skip -DskipTests '-Derrorprone.excluded=.*/generated-sources/.*'

@@ -61,6 +61,7 @@ final class NetworkCommands {
         return List.of();
     }
 
+    @SuppressWarnings("ReferenceEquality") // An equal message may be on the wire twice.
     private void deliverOne(MessageFilter which) {
         Message first = cluster.wire().stream().filter(which).findFirst().orElseThrow();
         cluster.deliver(m -> m == first);
