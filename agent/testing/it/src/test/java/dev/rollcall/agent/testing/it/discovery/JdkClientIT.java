@@ -306,26 +306,27 @@ class JdkClientIT {
         return "127.0.0.1:" + process.clientPort();
     }
 
+    private static AgentProcess clientAgent(String name, int port) {
+        return new AgentProcess(
+                name,
+                directory,
+                List.of(
+                        "--name=" + name,
+                        "--join=" + address(agent),
+                        "--data-dir=" + directory.resolve(name),
+                        "--listen-client-urls=http://127.0.0.1:" + port));
+    }
+
     @Test
     void anInstanceWithItsOwnAddressMovesToTheNextAgentWithItsOverride() {
-        int port = TestCluster.ports(1).get(0);
-        try (AgentProcess first = new AgentProcess(
-                        "first",
-                        directory,
-                        List.of(
-                                "--name=first",
-                                "--join=" + address(agent),
-                                "--data-dir=" + directory.resolve("first"),
-                                "--listen-client-urls=http://127.0.0.1:" + port));
+        List<Integer> ports = TestCluster.ports(2);
+        try (AgentProcess first = clientAgent("first", ports.get(0));
+                AgentProcess second = clientAgent("second", ports.get(1));
                 Rollcall both = Rollcall.builder()
-                        .agents("127.0.0.1:" + port, address(agent))
+                        .agents("127.0.0.1:" + ports.get(0), "127.0.0.1:" + ports.get(1))
                         .build()) {
             first.start();
-            new AgentMonitor(port).awaitReady();
-            // A cold agent can respond so late that the instance moves at once, and is listed twice for its TTL.
-            try (Rollcall alone = builder("127.0.0.1:" + port).build()) {
-                alone.register(instance("warm-up", 1));
-            }
+            new AgentMonitor(ports.get(0)).awaitReady();
             Registration registration =
                     both.register(instance("moving", 1).withAddress("127.0.0.9").withTtl(Duration.ofHours(1)));
             Subscription moving = client.subscribe("moving");
@@ -348,6 +349,8 @@ class JdkClientIT {
                                 .equalsIgnoreCase(health.level().name()));
             }
             first.kill();
+            // Any sooner, and a late response of the first agent would move the instance too early.
+            second.start();
             Await.until("it has moved", () -> !moving.pick().id().equals(id));
             moving.endpoints().forEach(endpoint -> assertEquals(7, endpoint.weight()));
         }
