@@ -109,6 +109,8 @@ public final class Joining {
     }
 
     private void joinAsPod() throws IOException {
+        // A late attempt goes on while the configuration is loaded again, which must find the same key.
+        identity.saveKey();
         try {
             use(await(enroll(vertx, config, enrolled).timeout(POD_WAIT_MS, TimeUnit.MILLISECONDS)));
         } catch (EtcdException e) {

@@ -60,6 +60,11 @@ public final class ControlPlane implements AutoCloseable {
         api = new ApiServer(directory, store.clientPort(), port, all);
     }
 
+    /** Returns the store of the API server, whose requests wait while that is paused. */
+    public AgentProcess store() {
+        return store;
+    }
+
     /** Kills the API server. */
     public void stopApiServer() {
         if (api != null) {

@@ -156,6 +156,23 @@ class ServiceAccountIT {
     }
 
     @Test
+    void aPodThatJoinsAfterItsStartKeepsItsKey() throws Exception {
+        installOneVoter();
+        Pod late = sidecar("shop", "late", "orders");
+        kubernetes.store().signal("STOP");
+        try {
+            late.start().process.await("--listen-client-urls");
+        } finally {
+            kubernetes.store().signal("CONT");
+        }
+        late.awaitReady();
+        assertContains("orders", late.rollcall(0, "services"));
+
+        late.process.close();
+        late.start().awaitReady();
+    }
+
+    @Test
     void onlyATokenForTheVotersCounts() throws Exception {
         Pod voter = installOneVoter();
         Pod other = sidecar("shop", "other", "orders");
