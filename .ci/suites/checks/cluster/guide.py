@@ -54,6 +54,8 @@ def _follow(node: Node, terminal: Terminal, values: str) -> None:
     node.await_rollout("statefulset/rollcall")
     orders = _sidecars(node, terminal, by_account="serviceAccounts" in values)
     _dns(node, terminal)
+    _monitor_token(terminal)
+    terminal.run("helm template rendered deploy/helm/rollcall --set insecure=true | kubectl create --dry-run=server -f -")
     _copy_backup(node, terminal)
     voters.restore_twice(node, terminal)
     _await_listed(node, terminal)
@@ -127,6 +129,12 @@ def _copy_backup(node: Node, terminal: Terminal) -> None:
     require("tar" in terminal.refusal(f"kubectl cp rollcall-0:{file} backup.db"), "kubectl cp fails for another reason")
     terminal.paste("cat FILE", FILE=file)
     terminal.run("./rollcall snapshot status backup.db")
+
+
+def _monitor_token(terminal: Terminal) -> None:
+    terminal.paste("monitor.token")
+    require("monitor" in terminal.run("rollcall token list"), "the monitors have no token")
+    terminal.run("kubectl delete secret rollcall-monitor")
 
 
 def _sync(node: Node, terminal: Terminal) -> None:
