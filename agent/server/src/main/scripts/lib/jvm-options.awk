@@ -77,13 +77,13 @@ END {
         print "rollcall: a " (sync ? "sync" : voter ? "voter" : "client") " needs " least " MiB of memory, but its limit is " mib " MiB" | "cat >&2"
         exit 1
     }
-    # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads.
-    fixed = sync ? 118 : voter ? (small ? 76 : 110) : (small ? 48 : 64)
+    # The heap gets a share of what the fixed part leaves: the JVM itself, compiled code, classes and threads. The files of the JVM
+    # and of its archive need 32 MiB of the rest. Without them, an agent stalls in page faults.
+    fixed = sync ? 118 : voter ? 110 : 64
     # SQLite and direct buffers need the rest: with a larger heap, a load of large values exceeds a small memory limit.
     if (voter) heap = max(32, min((mib - fixed) * 5 / 8, min(mib / 2, 2048)))
     else if (sync) heap = max(32, min((mib - fixed) * 4 / 5, 2048))
-    else heap = max(16, min((mib - fixed) / 2, max(80, min(mib / 8, 256))))
-    if (!voter && small && archived == "yes") heap += 6 # the classes of an archive are pages of a file
+    else heap = max(archived == "yes" ? 30 : 24, min((mib - fixed) / 2, max(80, min(mib / 8, 256))))
     if (mib < 250 && "MinRAMPercentage" in user) heap = mib * user["MinRAMPercentage"] / 100
     if ("MaxRAMPercentage" in user) heap = mib * user["MaxRAMPercentage"] / 100
     for (flag in user) if (flag ~ /(Heap|New)Size$/) heap = max(heap, user[flag] * (flag ~ /New/ ? 2 : 1))
@@ -116,8 +116,8 @@ END {
     if (voter) add("MetaspaceSize=128m")
     # Lists that wait for slow clients, and caches of queries, are given up only when the heap is full.
     add("SoftRefLRUPolicyMSPerMB=60000")
-    # The smallest agents have no room for C2, its profiles and its code, which take 20 MiB under a varied load.
-    if (mib < (voter ? 144 : 112) && names !~ /Tiered/) add("TieredStopAtLevel=1")
+    # Small agents have no room for C2, its profiles and its code, which take 20 MiB under a varied load.
+    if (small && names !~ /Tiered/) add("TieredStopAtLevel=1")
     # The memory of C2 grows with the size of a compilation.
     if (small || sync) add("MaxNodeLimit=10000 NodeLimitFudgeFactor=500")
     if (small && names !~ /Code(Cache|Heap)/) add("ReservedCodeCacheSize=32m")

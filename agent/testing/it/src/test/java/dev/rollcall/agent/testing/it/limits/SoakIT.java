@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs a {@link Churn} for half an hour on three voters and two client agents, each with the least memory that the launcher accepts.
+ * Runs a {@link Churn} for half an hour on three voters and two client agents, each with the least memory for a lasting load.
  * What they hold may grow to its limits in the first half. It must be the same in the last two quarters.
  */
 @LongTest
@@ -39,7 +39,15 @@ import org.junit.jupiter.api.io.TempDir;
 class SoakIT {
     private static final int MINUTES = Integer.getInteger("soak.minutes", 30);
     private static final int ROUNDS_PER_SAMPLE = 60 * Churn.ROUNDS_PER_SECOND;
-    private static final int VOTER_MIB = 112;
+    private static final int VOTER_MIB = 144;
+    private static final int CLIENT_MIB = 128;
+
+    /**
+     * The room that the code of the JVM and its archive need. An agent without it stalls in page faults, but only if its own control
+     * group is the first to read these files.
+     */
+    private static final int MAPPED_MIB = 32;
+
     private static final List<String> NAMES = List.of("voter-0", "voter-1", "voter-2", "holds-all", "holds-used");
 
     private final List<LimitedAgent> agents = new ArrayList<>();
@@ -144,15 +152,15 @@ class SoakIT {
                                     "--auto-compaction-retention=1m")
                             : List.of("--join=" + url(ports.get(0)), "--hold-used-only=" + name.equals("holds-used")));
             agents.add(new LimitedAgent(
-                    copy,
-                    voter ? VOTER_MIB : LimitedAgent.CLIENT_MIB,
-                    ports.get(i),
-                    directory.resolve(name + ".log"),
-                    flags.toArray(String[]::new)));
+                    copy, limitMiB(i), ports.get(i), directory.resolve(name + ".log"), flags.toArray(String[]::new)));
             samples.add(new EnumMap<>(Resource.class));
         }
         agents.forEach(LimitedAgent::awaitReady);
         return ports;
+    }
+
+    private static int limitMiB(int agent) {
+        return agent < TestCluster.VOTERS ? VOTER_MIB : CLIENT_MIB;
     }
 
     private static String url(int port) {
@@ -171,6 +179,8 @@ class SoakIT {
                 line.append(' ').append(resource).append(' ').append(value);
             }
             System.out.println(line);
+            long privateKiB = measure(Resource.PRIVATE_MEMORY_KIB, agents.get(i), directory);
+            assertTrue((privateKiB >> 10) + MAPPED_MIB <= limitMiB(i), () -> "no room for mapped files in " + line);
         }
     }
 
