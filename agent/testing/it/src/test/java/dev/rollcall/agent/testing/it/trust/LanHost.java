@@ -253,9 +253,11 @@ public final class LanHost {
         String refusal =
                 "rejected connection on peer endpoint from %s:\\d+: the key of CN=%s\\b.* is not that of a voter";
         Pattern line = Pattern.compile(refusal.formatted(address, commonName));
+        // If curl offers HTTP, the TLS of the JDK ends the handshake before the voter sees the key.
+        String[] options = concat(List.of("--no-alpn"), keyOptions).toArray(String[]::new);
         // A revoked key counts there until the next renewal of that voter.
         voter.await("refuses " + commonName, () -> {
-            status("https://" + voter.address + ":2380", keyOptions);
+            status("https://" + voter.address + ":2380", options);
             return line.matcher(voter.agent.log()).find();
         });
     }
