@@ -60,4 +60,4 @@ run_section() {
 # These take a section and options for Maven. Process tests run one module at a time, so that a long one is alone.
 unit_tests() { run_section test "$@" -DskipITs; }
 process_tests() { run_section it.test "$@" -T1; }
-native_tests() { process_tests "$@" "-Drollcall.native=$executable"; }
+native_tests() { process_tests "$@" "-Drollcall.native=$PWD/$executable"; }

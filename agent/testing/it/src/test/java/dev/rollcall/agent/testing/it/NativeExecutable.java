@@ -19,9 +19,8 @@ public final class NativeExecutable {
 
     private NativeExecutable() {}
 
-    /** A relative path begins at the root of the checkout. */
     public static Path path() {
-        Path file = Path.of("../../..").resolve(FILE).toAbsolutePath().normalize();
+        Path file = Path.of(FILE).toAbsolutePath();
         if (!Files.isRegularFile(file)) {
             throw new IllegalStateException(
                     "-Drollcall.native names no file: " + file + "; run mvn -B package -Pnative -DskipTests");
