@@ -27,7 +27,9 @@ class BenchIsolatedIT {
     void measuresLookupsAndRegistrations(@TempDir Path directory) throws Exception {
         List.of("wrk", "h2load").forEach(Program::assume);
         String table = BenchIT.runWithOwnServers(directory, "nacos", "--rounds=1", "--seconds=1", "--rest=1");
-        assertEquals(8, count(table, "\\| [^|]+: per s \\| [1-9][\\d,]* \\|"), table);
+        assertEquals(6, count(table, "\\| (lookups [^|]+|.* from 1 client): per s \\| [1-9][\\d,]* \\|"), table);
+        // On a busy machine, none of many concurrent registrations may end within the second.
+        assertEquals(2, count(table, "\\| registrations from \\d+ clients: per s \\| [\\d,]+ \\|"), table);
         assertEquals(2, count(table, "\\| [^|]+ MiB \\| [1-9][\\d,]* \\|"), table);
     }
 
