@@ -130,6 +130,11 @@ public final class CertificateAuthority {
         return new CertificateAuthority(entry.chain().get(0), entry.key());
     }
 
+    /** Reads what {@link #pem} has returned. The checks of {@link #read} take three times as long as issuing a certificate. */
+    public static CertificateAuthority readOwn(byte[] certificate, byte[] key) throws IOException {
+        return new CertificateAuthority(Pem.certificates(certificate).get(0), Pem.privateKey(key));
+    }
+
     /** Creates a certificate that no authority has signed, for connections whose servers are not verified. */
     static KeyEntry selfSigned(List<String> hosts, Validity validity) {
         return selfSigned(keyPair(), hosts, validity);

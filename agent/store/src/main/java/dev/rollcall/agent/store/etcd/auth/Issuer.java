@@ -76,7 +76,7 @@ final class Issuer {
 
     private static CertificateAuthority signer(AuthorityRecord authority) {
         try {
-            return CertificateAuthority.read(
+            return CertificateAuthority.readOwn(
                     authority.getCertificateBytes().toByteArray(),
                     authority.getKeyBytes().toByteArray());
         } catch (IOException e) {
