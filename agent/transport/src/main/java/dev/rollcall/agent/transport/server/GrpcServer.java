@@ -79,6 +79,7 @@ public final class GrpcServer {
     /** Has the context on which each event loop serves its gRPC connections. */
     private final ThreadLocal<DecodeQueue> turns;
 
+    private final ThreadLocal<HandshakeQueue> handshakes;
     private final List<SocketAddress> addresses;
     private String deployment = "";
 
@@ -94,6 +95,7 @@ public final class GrpcServer {
         this.gate = gate;
         this.http = new HttpRequestLimiter(connections, http, http2 -> DirectHttp2.addTo(http2, directReplies(http2)));
         this.turns = ThreadLocal.withInitial(() -> new DecodeQueue(vertx.getOrCreateContext()));
+        this.handshakes = ThreadLocal.withInitial(() -> new HandshakeQueue(turns.get()::isBehind));
         this.acceptHandler = new AcceptHandler(connections, this::initialize);
         this.addresses = new CopyOnWriteArrayList<>(config.addresses());
     }
@@ -148,6 +150,7 @@ public final class GrpcServer {
         }
         ServerTls tls = config.tls();
         if (tls != null) {
+            pipeline.addLast(handshakes.get().newHandler());
             tls.addTo(pipeline);
         }
         pipeline.addLast(timeouts);
