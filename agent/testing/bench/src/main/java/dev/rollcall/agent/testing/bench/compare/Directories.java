@@ -1,6 +1,7 @@
 package dev.rollcall.agent.testing.bench.compare;
 
 import dev.rollcall.agent.cli.CommandException;
+import dev.rollcall.agent.cli.template.OutputFile;
 import dev.rollcall.storage.files.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,7 +24,7 @@ final class Directories {
         try {
             return Files.createTempDirectory(parent, prefix);
         } catch (IOException e) {
-            throw new CommandException("cannot create a directory in " + parent + ": " + e.getMessage());
+            throw new CommandException("cannot create a directory in " + parent + ": " + OutputFile.reason(e));
         }
     }
 
